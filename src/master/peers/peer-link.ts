@@ -9,6 +9,7 @@
  */
 import { type ClientWritableStream, type Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
+import { Backoff, doubledMs } from "../../common/base/backoff.js";
 import type { TimerHandle } from "../../common/base/clock.js";
 import { MasterError } from "../../common/base/errors.js";
 import { hostPortText, splitAddress } from "../../common/base/host-port.js";
@@ -93,7 +94,7 @@ export class PeerLink {
   readonly #log: Logger;
   #client: PeerServiceClient;
   #state: LinkState = { kind: "closed" };
-  #backoffMs = reconnectBackoffMinMs;
+  readonly #backoff = new Backoff({ minMs: reconnectBackoffMinMs, maxMs: reconnectBackoffMaxMs });
   #openTimeoutMs = openingPatienceMinMs;
   /** True if an attempt has timed out in this round through the addresses. */
   #hasTimedOut = false;
@@ -417,7 +418,7 @@ export class PeerLink {
   #openAtNextAddress(timer: TimerHandle): void {
     timer.cancel();
     if (this.#addresses.isLast && this.#hasTimedOut) {
-      this.#openTimeoutMs = Math.min(2 * this.#openTimeoutMs, openingPatienceMaxMs);
+      this.#openTimeoutMs = doubledMs(this.#openTimeoutMs, 1, openingPatienceMaxMs);
       this.#hasTimedOut = false;
     }
     this.#addresses.turn();
@@ -425,7 +426,7 @@ export class PeerLink {
   }
 
   #resetDelays(): void {
-    this.#backoffMs = reconnectBackoffMinMs;
+    this.#backoff.reset();
     this.#openTimeoutMs = openingPatienceMinMs;
     this.#hasTimedOut = false;
   }
@@ -440,11 +441,10 @@ export class PeerLink {
   }
 
   #openLater(): void {
-    const timer = this.#deps.clock.after(this.#backoffMs, () => {
+    const timer = this.#deps.clock.after(this.#backoff.nextMs(), () => {
       if (this.#state.kind === "waiting") this.#openAtNextAddress(timer);
     });
     this.#state = { kind: "waiting", timer };
-    this.#backoffMs = Math.min(this.#backoffMs * 2, reconnectBackoffMaxMs);
   }
 }
 

@@ -8,6 +8,7 @@
  * respond.
  */
 import { assert } from "../../base/assert.js";
+import { doubledMs } from "../../base/backoff.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import {
   patienceMsMax,
@@ -58,7 +59,7 @@ export class SilenceDetector<Master> {
       timer = clock.after(gapMs, () => {
         this.#check(master, (responding) => {
           if (timer === undefined) return;
-          if (responding === undefined) checkAfter(Math.min(2 * gapMs, probeGapMsMax));
+          if (responding === undefined) checkAfter(doubledMs(gapMs, 1, probeGapMsMax));
           else onSilent?.(responding);
         });
       });

@@ -1,6 +1,4 @@
-/**
- * Slows down retries of calls to the Kubernetes API: obeys `Retry-After`, and computes backoffs.
- */
+/** Delays retries of calls to the Kubernetes API, as `Retry-After` requires. */
 import { MasterError } from "../../../common/base/errors.js";
 import { retryAfterDefaultMs, restoreMinMs, retryAfterMaxMs } from "../limits.js";
 import type { Clock } from "../../../common/base/clock.js";
@@ -154,30 +152,4 @@ function requestKey(method: KubeMethod, path: string, body: unknown): string {
  */
 function pathname(path: string): string {
   return path.split("?", 1)[0] ?? path;
-}
-
-/**
- * Doubles the delay after each consecutive failure, from `minMs` to `maxMs`. A longer `Retry-After`
- * time of the server takes precedence.
- */
-export class Backoff {
-  readonly #minMs: number;
-  readonly #maxMs: number;
-  #failuresCount = 0;
-
-  constructor({ minMs, maxMs }: { readonly minMs: number; readonly maxMs: number }) {
-    this.#minMs = minMs;
-    this.#maxMs = maxMs;
-  }
-
-  /** Counts a failure, and returns the delay before the next attempt. */
-  nextMs(retryAfterMs = 0): number {
-    const delayMs = Math.min(this.#maxMs, this.#minMs * 2 ** this.#failuresCount);
-    this.#failuresCount += 1;
-    return Math.max(delayMs, retryAfterMs);
-  }
-
-  reset(): void {
-    this.#failuresCount = 0;
-  }
 }

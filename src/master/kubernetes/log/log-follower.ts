@@ -5,10 +5,11 @@
  * Kubernetes.
  */
 import { assert } from "../../../common/base/assert.js";
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock, TimerHandle } from "../../../common/base/clock.js";
 import { pause } from "../../../common/host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../../common/base/errors.js";
-import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
+import { retryAfterMsOf } from "../client/retry-after.js";
 import {
   type AppliedEntry,
   type Machine,

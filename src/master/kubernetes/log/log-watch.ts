@@ -1,6 +1,7 @@
 /** Keeps a watch on the objects of the log open, and reopens it with a backoff. */
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
-import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
+import { retryAfterMsOf } from "../client/retry-after.js";
 import { idleReadMs, retryMs, slowRetryMs } from "../limits.js";
 import type { LogRing, RingSink } from "./log-ring.js";
 

@@ -10,6 +10,7 @@
  * this member has applied its position or a later one. A call that times out or is stopped during
  * that time fails with `leader_lost`.
  */
+import { Backoff } from "../../../common/base/backoff.js";
 import { Deadline, isExpired, unknownOutcome } from "../../cluster/machine/deadline.js";
 import { featureGateProblem } from "../../state/commands.js";
 import { isEnabled } from "../../state/versions.js";
@@ -19,7 +20,7 @@ import { assert } from "../../../common/base/assert.js";
 import type { Clock } from "../../../common/base/clock.js";
 import { MasterError, rejectionError } from "../../../common/base/errors.js";
 import type { Random } from "../../../common/base/random.js";
-import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
+import { retryAfterMsOf } from "../client/retry-after.js";
 import type { EnvelopeKind } from "../../cluster/machine/log-entry.js";
 import {
   type AppliedEntry,

@@ -4,6 +4,7 @@
  */
 import { gunzipSync, gzipSync } from "node:zlib";
 
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
 import { pause } from "../../../common/host/pause.js";
 import { MasterError } from "../../../common/base/errors.js";
@@ -35,7 +36,7 @@ import {
 } from "../limits.js";
 import type { ClusterState } from "../../../common/model/model.js";
 import type { Logger } from "../../../common/base/log.js";
-import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
+import { retryAfterMsOf } from "../client/retry-after.js";
 
 export interface SnapshotPlace {
   readonly position: number;

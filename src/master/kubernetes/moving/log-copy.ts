@@ -1,8 +1,8 @@
 /** Appends entries of a Raft master to the log on the Kubernetes API, unchanged and in order. */
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
 import { MasterError } from "../../../common/base/errors.js";
 import { pause } from "../../../common/host/pause.js";
-import { Backoff } from "../client/retry-after.js";
 import { batchBytesMax, batchEntriesMax, logRetryMaxMs, logRetryMs } from "../limits.js";
 import { namesNext, type ReservingLog } from "../log/log-reservations.js";
 import { checksumOf, encodeBatch, type LogRing } from "../log/log-ring.js";

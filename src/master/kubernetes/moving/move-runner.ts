@@ -3,6 +3,7 @@
  * while the cluster works normally. Writes pause only from the entry that closes Raft until a
  * master in Kubernetes mode has read that entry. After any error, the runner reads the log again.
  */
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock, TimerHandle } from "../../../common/base/clock.js";
 import { MasterError } from "../../../common/base/errors.js";
 import type { Logger } from "../../../common/base/log.js";
@@ -15,7 +16,6 @@ import {
   unrecordedMoveId,
 } from "../../state/backend-move.js";
 import type { BackendMove } from "../../../common/model/backend-move-record.js";
-import { Backoff } from "../client/retry-after.js";
 import {
   copyIntervalMs,
   logRereadMs,

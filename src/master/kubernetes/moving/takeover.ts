@@ -5,12 +5,12 @@
  * member that takes over, so after a restart only that member can continue. A second entry records
  * that its Raft log is durable, so that an old copy of its disk cannot continue a second time.
  */
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock, TimerHandle } from "../../../common/base/clock.js";
 import { pause } from "../../../common/host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../../common/base/errors.js";
 import type { OpenDeps, TakenOver } from "../../cluster/raft-backend/member-options.js";
 import type { PeerAddress } from "../../peers/types.js";
-import { Backoff } from "../client/retry-after.js";
 import { namesNext } from "../log/log-reservations.js";
 import { encodeBatch } from "../log/log-ring.js";
 import type { LogFollower, NextPlace } from "../log/log-follower.js";

@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { assertDefined } from "../../../common/base/assert.js";
+import { doubledMs } from "../../../common/base/backoff.js";
 import type { KubeBody, KubeMetadata, KubeResponse } from "../client/types.js";
 import { isJsonObject } from "../../../common/base/canonical-json.js";
 import { objectName } from "../client/paths.js";
@@ -133,5 +134,5 @@ function remedyOf(status: number): string {
 
 export function retryDelayMs(failures: number): number {
   if (failures === 0) return 0;
-  return Math.min(limits.retryBaseMs * 2 ** Math.min(failures - 1, 10), limits.retryMaxMs);
+  return doubledMs(limits.retryBaseMs, failures - 1, limits.retryMaxMs);
 }

@@ -5,6 +5,7 @@
  * holds the shards with unassigned copies. `NewIndexPlacer` chooses the nodes for a new index
  * before the index is created.
  */
+import { doubledMs } from "../../../common/base/backoff.js";
 import { crashLaterIfAssertion } from "../../../common/base/crash-later.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import { DesiredMoves, type PlanBasis } from "../../placement/assignment/moves.js";
@@ -228,7 +229,7 @@ export class Allocator {
   #isStuck(nowMs: number): boolean {
     if (!this.moves.isStuck || this.#runningPlan !== undefined) return false;
     const { planStuckBaseMs, planStuckMaxMs } = limits;
-    const waitMs = Math.min(planStuckBaseMs * 2 ** this.#stuckPlansCount, planStuckMaxMs);
+    const waitMs = doubledMs(planStuckBaseMs, this.#stuckPlansCount, planStuckMaxMs);
     return nowMs >= this.#plannedAtMs + waitMs;
   }
 

@@ -3,6 +3,7 @@
  * running requests to create, update or delete a copy, and the shards that are marked for a
  * comparison with the cluster state (see shard-marks.ts).
  */
+import { doubledMs } from "../../../common/base/backoff.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type {
   DiskStats,
@@ -352,7 +353,7 @@ export class NodeTracker {
     const times = isRepeated ? known.times + 1 : 1;
     this.#failures.set(key, { times, atMs: nowMs });
     if (times === 1) return;
-    const waitMs = Math.min(limits.brokenRetryMs * 2 ** (times - 2), limits.refusalMs);
+    const waitMs = doubledMs(limits.brokenRetryMs, times - 2, limits.refusalMs);
     this.refuseUntil(key, nowMs + waitMs);
   }
 

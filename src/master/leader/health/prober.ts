@@ -3,6 +3,7 @@
  * statistics. When necessary, a probe also requests a full report of the node's shards. Only a
  * limited number of reports can be in progress, each of which occupies a _slot_.
  */
+import { doubledMs } from "../../../common/base/backoff.js";
 import { crashLaterIfAssertion } from "../../../common/base/crash-later.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { TimerHandle } from "../../../common/base/clock.js";
@@ -484,5 +485,5 @@ export function mayReport({
 function pollRecoveries(tracker: NodeTracker, nowMs: number): void {
   tracker.requestReport(nowMs);
   tracker.pollAtMs = nowMs + tracker.pollDelayMs;
-  tracker.pollDelayMs = Math.min(tracker.pollDelayMs * 2, limits.pollMaxMs);
+  tracker.pollDelayMs = doubledMs(tracker.pollDelayMs, 1, limits.pollMaxMs);
 }

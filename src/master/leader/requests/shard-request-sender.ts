@@ -4,6 +4,7 @@
  * leader's data about one node, such as its reported shards (`held`), with shards identified by a
  * `key` (index name and number).
  */
+import { doubledMs } from "../../../common/base/backoff.js";
 import { leadershipOf } from "../../../common/model/adopted-cluster.js";
 import { hasCapability } from "../../../common/model/model.js";
 import type { ShardRequest, ShardRequestAuthority } from "./data-node.js";
@@ -244,7 +245,7 @@ export class ShardRequestSender {
     // The request may have taken effect despite the error, which only a new report can show.
     tracker.held?.doubt(key);
     tracker.requestReport(clock.monotonicMs());
-    const maxDelayMs = Math.min(limits.requestRetryBaseMs * 2 ** tries, limits.requestRetryMaxMs);
+    const maxDelayMs = doubledMs(limits.requestRetryBaseMs, tries, limits.requestRetryMaxMs);
     const delayMs = maxDelayMs / 2 + random.below(maxDelayMs / 2);
     tracker.retries.set(key, { marker, tries, notBeforeMs: clock.monotonicMs() + delayMs });
   }

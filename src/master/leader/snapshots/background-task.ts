@@ -1,4 +1,5 @@
 /** Work that each step can request. One attempt runs at a time, with a pause after a failure. */
+import { doubledMs } from "../../../common/base/backoff.js";
 import { crashLaterIfAssertion } from "../../../common/base/crash-later.js";
 import { errorText, hasErrorCode } from "../../../common/base/errors.js";
 import type { Context } from "./context.js";
@@ -61,10 +62,10 @@ export class BackgroundTask {
     if (hasErrorCode(thrown, "repository_failed")) {
       this.problem = { message, sinceMs: this.problem?.sinceMs ?? context.wallMs() };
     }
-    const pauseMs = limits.retryMsMin * 2 ** this.#failuresCount;
+    const pauseMs = doubledMs(limits.retryMsMin, this.#failuresCount, context.tuning.retryMsMax);
     this.#failuresCount += 1;
     this.#failingSinceMs = Math.min(this.#failingSinceMs, context.monotonicMs());
-    this.#notBeforeMs = context.monotonicMs() + Math.min(pauseMs, context.tuning.retryMsMax);
+    this.#notBeforeMs = context.monotonicMs() + pauseMs;
   }
 
   #end(): void {

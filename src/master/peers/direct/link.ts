@@ -8,6 +8,7 @@
  */
 import { connect } from "node:net";
 
+import { doubledMs } from "../../../common/base/backoff.js";
 import type { Clock, TimerHandle } from "../../../common/base/clock.js";
 import { MasterError } from "../../../common/base/errors.js";
 import { splitAddress } from "../../../common/base/host-port.js";
@@ -171,7 +172,9 @@ export class DirectLink {
       this.#deps.log.warn(fields, "lost the plain connection to a peer; messages go over gRPC");
     } else this.#deps.log.debug(fields, "lost the plain connection to a peer");
     const isPaused = this.#failuresCount >= directFailuresMax;
-    const delayMs = isPaused ? directPauseMs : reconnectBackoffMinMs * 2 ** this.#failuresCount;
+    const delayMs = isPaused
+      ? directPauseMs
+      : doubledMs(reconnectBackoffMinMs, this.#failuresCount);
     this.#setTimer(delayMs, () => {
       this.open();
     });

@@ -2,6 +2,7 @@
  * Placement rules that do not depend on the target node: whether an unassigned copy may be placed
  * now, and whether a started copy may be moved to balance the cluster.
  */
+import { doubledMs } from "../../../common/base/backoff.js";
 import { counted } from "../../../common/base/counted.js";
 import { isRemoved, isRunning } from "../../state/nodes/absence.js";
 import {
@@ -110,8 +111,7 @@ function failureText({ failedAttempts, detail }: UnassignedCopy): string {
  * copies that failed together are retried at different times.
  */
 export function retryDelayMs(failedAttempts: number, allocationId: string): number {
-  const doubledMs = limits.retryBaseMs * 2 ** Math.min(failedAttempts - 1, 16);
-  const delayMs = Math.min(doubledMs, limits.retryMaxMs);
+  const delayMs = doubledMs(limits.retryBaseMs, failedAttempts - 1, limits.retryMaxMs);
   let hash = 0;
   for (let i = 0; i < allocationId.length; i += 1) {
     hash = (Math.imul(hash, 31) + allocationId.charCodeAt(i)) >>> 0;

@@ -4,6 +4,7 @@
  */
 import { status } from "@grpc/grpc-js";
 
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
 import type { Logger } from "../../../common/base/log.js";
 import { pause } from "../../../common/host/pause.js";
@@ -115,7 +116,9 @@ export class Recoveries<Copy extends ControlledCopy> {
    * documents: the masters then request another recovery, replace the copy, or accept it later.
    */
   async #reportStarted(copy: Copy, source: RecoverySource, signal: AbortSignal): Promise<void> {
-    for (let pauseMs = refusedMinMs; ; pauseMs = Math.min(pauseMs * 2, refusedMaxMs)) {
+    const backoff = new Backoff({ minMs: refusedMinMs, maxMs: refusedMaxMs });
+    for (;;) {
+      const pauseMs = backoff.nextMs();
       try {
         await this.#deps.reports.started(copy, source.term, signal);
         return;
@@ -150,7 +153,9 @@ export class Recoveries<Copy extends ControlledCopy> {
     const onProgress = (): void => {
       endMs = this.#deps.clock.monotonicMs() + recoveryBudgetMs;
     };
-    for (let pauseMs = recoveryRetryMinMs; ; pauseMs = Math.min(pauseMs * 2, recoveryRetryMaxMs)) {
+    const backoff = new Backoff({ minMs: recoveryRetryMinMs, maxMs: recoveryRetryMaxMs });
+    for (;;) {
+      const pauseMs = backoff.nextMs();
       try {
         await this.#deps.fetch(copy, { source, signal, onProgress });
         return;

@@ -4,6 +4,7 @@
  */
 import { status } from "@grpc/grpc-js";
 
+import { doubledMs } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
 import type { Logger } from "../../../common/base/log.js";
 import type { ShardStats } from "../../../common/generated/quidditch/data/ShardStats.js";
@@ -110,7 +111,7 @@ export class Conversions {
       const pauseMs =
         last === undefined
           ? conversionRetryMsMin
-          : Math.min(2 * last.pauseMs, conversionRetryMsMax);
+          : doubledMs(last.pauseMs, 1, conversionRetryMsMax);
       this.#failures.set(log, { why, pauseMs, retryAtMs: clock.monotonicMs() + pauseMs });
       if (!copy.readable || why === last?.why) return;
       logger.warn(

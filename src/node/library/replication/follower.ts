@@ -5,6 +5,7 @@
  */
 import { status } from "@grpc/grpc-js";
 
+import { doubledMs } from "../../../common/base/backoff.js";
 import { pause } from "../../../common/host/pause.js";
 import { CallError, isRejection, statusOf, textOf } from "../call-error.js";
 import type { Peer } from "../copies/controlled-copy.js";
@@ -95,7 +96,7 @@ export class Follower {
   /** After a call without a response, the next one only has to show that the node responds. */
   get #busyAfterMs(): number {
     if (this.#silentCount > 0) return busyAfterMsMin;
-    return Math.min(busyAfterMsMin * 2 ** this.#busyCount, busyAfterMsMax);
+    return doubledMs(busyAfterMsMin, this.#busyCount, busyAfterMsMax);
   }
 
   #isEnded(): boolean {

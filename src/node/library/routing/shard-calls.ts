@@ -1,6 +1,7 @@
 /** The attempts of one request to reach the primary of a shard, which can change meanwhile. */
 import { status } from "@grpc/grpc-js";
 
+import { doubledMs } from "../../../common/base/backoff.js";
 import type { Clock, TimerHandle } from "../../../common/base/clock.js";
 import { pause } from "../../../common/host/pause.js";
 import { CallError, statusOf } from "../call-error.js";
@@ -76,7 +77,7 @@ export class ShardCalls {
     for (;;) {
       const isFirst = this.#pauseMs === 0;
       if (!isFirst) await pause(clock, this.#pauseMs, stopping);
-      this.#pauseMs = Math.min(Math.max(attemptPauseMsMin, 2 * this.#pauseMs), attemptPauseMsMax);
+      this.#pauseMs = Math.max(attemptPauseMsMin, doubledMs(this.#pauseMs, 1, attemptPauseMsMax));
       if (stopping.aborted || (!isFirst && this.elapsedMs >= this.#waitMs)) return undefined;
       const removal = this.#removal();
       if (removal !== undefined) {

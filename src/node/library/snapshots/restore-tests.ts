@@ -1,6 +1,7 @@
 /** Restores one shard at a time into a scratch folder, and removes that folder. */
 import { join } from "node:path";
 
+import { doubledMs } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
 import type { Repository__Output } from "../../../common/generated/quidditch/data/Repository.js";
 import type { RestoreTestOrder__Output } from "../../../common/generated/quidditch/data/RestoreTestOrder.js";
@@ -124,7 +125,7 @@ export class RestoreTests {
         // Only an error of the repository's storage is no CallError.
         if (error instanceof CallError || failuresCount >= testAttemptsCountMax) throw error;
       }
-      await pause(clock, tuning.retryMsMin * 2 ** failuresCount, signal);
+      await pause(clock, doubledMs(tuning.retryMsMin, failuresCount), signal);
       signal.throwIfAborted();
     }
   }

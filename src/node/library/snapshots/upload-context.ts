@@ -1,4 +1,5 @@
 /** The parts that all uploads of one primary to one repository use. */
+import { Backoff } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
 import { pause } from "../../../common/host/pause.js";
 import { textOf } from "../call-error.js";
@@ -37,7 +38,8 @@ export class Retries {
 
   async run<Result>(step: () => Promise<Result>): Promise<Result> {
     const { tuning, clock } = this.#context;
-    for (let pauseMs = tuning.retryMsMin; ; pauseMs = Math.min(2 * pauseMs, tuning.retryMsMax)) {
+    const backoff = new Backoff({ minMs: tuning.retryMsMin, maxMs: tuning.retryMsMax });
+    for (;;) {
       this.#signal.throwIfAborted();
       try {
         const result = await step();
@@ -46,7 +48,7 @@ export class Retries {
       } catch (error) {
         this.problem = textOf(error);
       }
-      await pause(clock, pauseMs, this.#signal);
+      await pause(clock, backoff.nextMs(), this.#signal);
     }
   }
 }

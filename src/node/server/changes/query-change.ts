@@ -3,6 +3,7 @@
  * at a time. The first batch with a failure ends the change. Nothing is undone.
  */
 import { assertDefined } from "../../../common/base/assert.js";
+import { doubledMs } from "../../../common/base/backoff.js";
 import type { Clock } from "../../../common/base/clock.js";
 import { pause } from "../../../common/host/pause.js";
 import type { IndexView } from "../../library/routing/cluster-view.js";
@@ -184,7 +185,7 @@ export class QueryChange {
         if (!mayRetry || !isOverload(itemError(error))) throw error;
       }
       this.#progress.counts.retries.search += 1;
-      await pause(this.#deps.clock, firstRetryPauseMs * 2 ** retriesCount, signal);
+      await pause(this.#deps.clock, doubledMs(firstRetryPauseMs, retriesCount), signal);
     }
   }
 
@@ -220,7 +221,7 @@ export class QueryChange {
     }
     if (rejected.length === 0) return;
     this.#progress.counts.retries.bulk += 1;
-    await pause(this.#deps.clock, firstRetryPauseMs * 2 ** retriesCount, signal);
+    await pause(this.#deps.clock, doubledMs(firstRetryPauseMs, retriesCount), signal);
     await this.#write(rejected, signal, retriesCount + 1);
   }
 
