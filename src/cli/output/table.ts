@@ -1,5 +1,5 @@
 /** Formats tables, durations, sizes, times and names for the output of commands. */
-import { durationText } from "../../common/base/text.js";
+import { bytesText, durationText } from "../../common/base/text.js";
 
 /** A title alone is a column that is aligned to the left. */
 export type Column = string | { readonly rightAligned: string };
@@ -38,14 +38,8 @@ export function span(ms: number): string {
 }
 
 export function sizeText(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  let size = bytes;
-  let unit = 0;
-  while (size >= 1024 && unit < units.length - 1) {
-    size /= 1024;
-    unit += 1;
-  }
-  return `${String(Math.round(size * 10) / 10)} ${units[unit] ?? "B"}`;
+  const amountText = (amount: number): string => String(Math.round(amount * 10) / 10);
+  return bytesText(bytes, { amountText, largestUnit: "TiB" });
 }
 
 /** Replaces an empty cell with a dash, because scripts split rows at spaces to find a column. */

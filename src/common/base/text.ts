@@ -17,15 +17,27 @@ export function timeValueText(ms: number): string {
   return `${String(ms / size)}${unit}`;
 }
 
-export function bytesText(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
+const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"] as const;
+
+interface BytesFormat {
+  /** Formats the number before the unit. By default, each unit above `B` has one decimal place. */
+  readonly amountText?: (amount: number) => string;
+  readonly largestUnit?: (typeof byteUnits)[number];
+}
+
+/** Formats a size in the largest unit that it reaches, such as `1.5 KiB`. */
+export function bytesText(
+  bytes: number,
+  { amountText, largestUnit = "PiB" }: BytesFormat = {},
+): string {
   let amount = bytes;
   let unit = 0;
-  while (amount >= 1024 && unit < units.length - 1) {
+  while (amount >= 1024 && byteUnits[unit] !== largestUnit) {
     amount /= 1024;
     unit += 1;
   }
-  return `${unit === 0 ? String(amount) : amount.toFixed(1)} ${units[unit] ?? ""}`;
+  const text = amountText?.(amount) ?? (unit === 0 ? String(amount) : amount.toFixed(1));
+  return `${text} ${byteUnits[unit] ?? ""}`;
 }
 
 /** Wraps words into lines of at most `lengthMax` characters. A longer word gets a separate line. */

@@ -1,5 +1,5 @@
 /** Formats numbers, sizes and times for the dashboard. A dash stands for an unknown value. */
-import { capitalized, timeValueText, withThousands } from "../../common/base/text.js";
+import { bytesText, capitalized, timeValueText, withThousands } from "../../common/base/text.js";
 
 export function number(value: number | null): string {
   if (value === null) return "–";
@@ -15,12 +15,8 @@ export function copies(count: number): string {
   return counted(count, "copy", "copies");
 }
 
-const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-
 export function bytes(value: number | null): string {
-  if (value === null) return "–";
-  const step = Math.min(byteUnits.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
-  return `${number(value / 1024 ** step)} ${byteUnits[step] ?? ""}`;
+  return value === null ? "–" : bytesText(value, { amountText: number });
 }
 
 /** Formats a share from 0 to 1 as a percentage, such as `42 %`. */
