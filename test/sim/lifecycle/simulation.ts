@@ -3,8 +3,8 @@
  * has either a drill and a storm of faults, or no faults and a comparison with the previews.
  */
 import type { Drawn, Outcome, SimMode } from "../mode.js";
-import type { Fault } from "../plan.js";
 import { faultActions, type Requests, runFault } from "../replication/faults.js";
+import { runStorm, type StartRequest, type StartStep } from "../replication/storm.js";
 import { chance, exponential, pick, streamOf } from "../seeded.js";
 import { drawSteps } from "../snapshots/config.js";
 import { snapshotFaults } from "../snapshots/faults.js";
@@ -73,7 +73,14 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
       await putPolicy(scene, target, drawStates(scene.random, config.isCalm));
       if (writeIndexOf(scene, target) === undefined) await createTarget(scene, target);
     }
-    await (config.isCalm ? runCalmMonths(stage) : runStorm(stage, steps));
+    await (config.isCalm
+      ? runCalmMonths(stage)
+      : runStorm(stage.scene, {
+          steps,
+          waiter: stage.scene,
+          begin: (request, startMs) => beginStorm(stage, request, startMs),
+          allowsLateFaults: true,
+        }));
     await finalCheck(stage);
     hasEnded = true;
   });
@@ -111,15 +118,9 @@ async function runCalmMonths({ scene, shipper, previews }: Stage): Promise<void>
   previews.close();
 }
 
-async function runStorm(stage: Stage, steps: readonly Fault<string>[]): Promise<void> {
+function beginStorm(stage: Stage, request: StartRequest, startMs: number): StartStep {
   const { scene, shipper } = stage;
   const { config, random, store } = scene;
-  const startMs = scene.nowMs;
-  let requestsCount = 0;
-  const request = (work: () => Promise<unknown>): void => {
-    requestsCount += 1;
-    scene.run("client", () => work().finally(() => (requestsCount -= 1)));
-  };
   const write = (): Promise<boolean> =>
     chance(random, 0.7)
       ? shipper.write(pick(random, config.targets), 2, config.routingAgeMsMax)
@@ -134,9 +135,8 @@ async function runStorm(stage: Stage, steps: readonly Fault<string>[]): Promise<
       await scene.wait(exponential(random, config.requestEveryMs));
     }
   });
-  for (const step of steps) {
-    const { kind, atMs } = step;
-    await scene.wait(startMs + atMs - scene.nowMs);
+  return (step) => {
+    const { kind } = step;
     const action = operatorActions[kind];
     const fault = async (): Promise<unknown> =>
       lifecycleFaults[kind]?.(stage, step) ??
@@ -145,6 +145,5 @@ async function runStorm(stage: Stage, steps: readonly Fault<string>[]): Promise<
     if (kind === "skipToNextStep") scene.skipToNextStep();
     else if (action === undefined) runFault(scene, kind, fault);
     else request(() => action(scene, pick(random, scene.indices), pick(random, config.targets)));
-  }
-  await scene.until("the faults end", () => requestsCount + scene.faultsCount === 0);
+  };
 }

@@ -32,6 +32,7 @@ import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
 import { masterDrills } from "./master-drills.js";
 import { indexName, Scene } from "./scene.js";
+import { runStorm, type StartRequest, type StartStep } from "./storm.js";
 import { drawFormatStory, Formats, type FormatStory, requiredOfFormats } from "./formats.js";
 import { countedIndex } from "./queries/fresh-counts.js";
 import { destination } from "./queries/observed-change.js";
@@ -91,7 +92,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   const { findings } = scene;
   const history: History = [];
   const clients = clientsOf(scene, seed, history);
-  await runStorm(scene, clients, steps, formats);
+  await driveStorm(scene, clients, steps, formats);
   await finish(scene, clients, history);
   if (formats !== undefined) {
     scene.run("the upgrade", () => formats.upgradeAll());
@@ -151,7 +152,7 @@ async function simulateQueries(
   const clients = clientsOf(scene, seed, history);
   const queries = new QueryClients(scene, seed, history);
   const faults = steps.filter(({ atMs }) => atMs < queryStormMs);
-  await runStorm(scene, clients, faults, queries);
+  await driveStorm(scene, clients, faults, queries);
   await finish(scene, clients, history);
   let hasEnded = false;
   scene.run("the last queries", () => queries.checkAfterStorm().finally(() => (hasEnded = true)));
@@ -173,34 +174,46 @@ function joined(first: Outcome, second: Outcome, purpose: string): Outcome {
   };
 }
 
-async function runStorm(
+/** Advances the clock itself, because it does not run inside the simulated time. */
+function driveStorm(
   scene: Scene,
   clients: readonly Client[],
   steps: readonly Fault<string>[],
   others: Formats | QueryClients | undefined,
 ): Promise<void> {
+  return runStorm(scene, {
+    steps: steps.filter((step) => !isDisasterStep(step)),
+    waiter: {
+      wait: (ms) => scene.pass(Math.max(0, ms)),
+      until: (what, holds) => until(scene, what, holds),
+    },
+    begin: (request, startMs) => beginStorm({ scene, clients, others }, request, startMs),
+  });
+}
+
+interface Participants {
+  readonly scene: Scene;
+  readonly clients: readonly Client[];
+  readonly others: Formats | QueryClients | undefined;
+}
+
+function beginStorm(
+  { scene, clients, others }: Participants,
+  request: StartRequest,
+  startMs: number,
+): StartStep {
   const { config } = scene;
-  const startMs = scene.nowMs;
-  let requestsCount = 0;
-  const request = (work: () => Promise<unknown>): void => {
-    requestsCount += 1;
-    scene.run("client", () => work().finally(() => (requestsCount -= 1)));
-  };
   const burst = (): void => {
     for (const client of clients) request(() => client.act());
   };
   const write: Requests["write"] = async (action, id) => clients.at(-1)?.write([id], action);
   for (const client of clients) request(() => runUntil(scene, client, startMs + config.stormMs));
   if (others !== undefined) request(() => others.runInStorm());
-  for (const fault of steps.filter((step) => !isDisasterStep(step))) {
-    const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
-    if (await scene.pass(waitMs)) break;
+  return (fault) => {
     runFault(scene, fault.kind, async () =>
       faultActions[fault.kind]?.(scene, fault, { burst, write }),
     );
-  }
-  scene.quietUntilMs = Infinity;
-  await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
+  };
 }
 
 async function runDrill(scene: Scene, name: string, random: Random): Promise<void> {

@@ -3,9 +3,9 @@
  * A storm of random faults and requests is followed by one drill, and by the final check.
  */
 import type { Drawn, Outcome, SimMode } from "../mode.js";
-import type { Fault } from "../plan.js";
 import { faultActions, type Requests, runFault } from "../replication/faults.js";
 import { checkHistory } from "../replication/history-check.js";
+import { runStorm, type StartRequest, type StartStep } from "../replication/storm.js";
 import { chance, exponential, pick, streamOf } from "../seeded.js";
 import { chainDrills } from "./chain-drills.js";
 import { drawConfig, drawSteps, type SnapshotsConfig } from "./config.js";
@@ -68,10 +68,12 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   home.run("the run", async () => {
     await Promise.all([startSite(home, history), startSite(away, [])]);
     if (config.hasPolicy) await putPolicy(stage);
-    await runStorm(
-      stage,
-      plan.faults.filter(({ no }) => !dropped.has(no)),
-    );
+    await beginSnapshot(stage);
+    await runStorm(home, {
+      steps: plan.faults.filter(({ no }) => !dropped.has(no)),
+      waiter: home,
+      begin: (request, startMs) => beginStorm(stage, request, startMs),
+    });
     checkHistory(home.findings, history);
     await settle(stage);
     home.note(`drill: ${config.drill}`);
@@ -85,15 +87,8 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   return home.outcome(history.length);
 }
 
-async function runStorm(stage: Stage, steps: readonly Fault<string>[]): Promise<void> {
+function beginStorm(stage: Stage, request: StartRequest, startMs: number): StartStep {
   const { home, away, config } = stage;
-  await beginSnapshot(stage);
-  const startMs = home.nowMs;
-  let requestsCount = 0;
-  const request = (work: () => Promise<unknown>): void => {
-    requestsCount += 1;
-    home.run("client", () => work().finally(() => (requestsCount -= 1)));
-  };
   const clients = [1, 2].map((number) => home.client(stage.history, home.index, number));
   const requests: Requests = {
     burst: () => {
@@ -113,9 +108,8 @@ async function runStorm(stage: Stage, steps: readonly Fault<string>[]): Promise<
     });
   }
   if (config.converts) for (const site of [home, away]) request(() => convert(stage, site));
-  for (const step of steps) {
-    const { kind, atMs, who } = step;
-    await home.wait(startMs + atMs - home.nowMs);
+  return (step) => {
+    const { kind, who } = step;
     stage.backups.push(home.state);
     const action = operatorActions[kind];
     if (action) {
@@ -129,9 +123,7 @@ async function runStorm(stage: Stage, steps: readonly Fault<string>[]): Promise<
           snapshotFaults[kind]?.(stage, step) ?? faultActions[kind]?.(home, step, requests),
       );
     }
-  }
-  home.quietUntilMs = Infinity;
-  await home.until("the requests end", () => requestsCount + home.faultsCount === 0);
+  };
 }
 
 /** Restarts each node with an engine that has disk format 2, and that guesses a field. */
