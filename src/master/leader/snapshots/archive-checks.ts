@@ -12,10 +12,10 @@ import type { Context } from "./context.js";
 import type { ListedSnapshot } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import { liveIndex, primaryNodeOf } from "./orders.js";
-import type { RepositoryWorker } from "./repository-worker.js";
+import type { RepositoryManager } from "./repository-manager.js";
 
 export interface CheckSubject {
-  readonly worker: RepositoryWorker;
+  readonly manager: RepositoryManager;
   readonly index: IndexRecord;
   /** Without a snapshot, the check only waits until all primaries have the block. */
   readonly snapshot: ListedSnapshot | undefined;
@@ -40,8 +40,8 @@ export class ArchiveChecks {
     this.#context = context;
   }
 
-  countIn(worker: RepositoryWorker): number {
-    return [...this.#running].filter((check) => check.worker === worker).length;
+  countIn(manager: RepositoryManager): number {
+    return [...this.#running].filter((check) => check.manager === manager).length;
   }
 
   /** Returns the first error that a node has reported for the selected checks. */
@@ -84,22 +84,22 @@ export class ArchiveChecks {
     try {
       await context.until(() => isOutdated() || isDecided(check) || isStalled(), Infinity);
       if (isOutdated()) return undefined;
-      if (!isDecided(check)) throw subject.worker.link.error(stallReason(check));
+      if (!isDecided(check)) throw subject.manager.link.error(stallReason(check));
       const defect = firstText(check.shards, "defect") ?? (await defectOfRecord(subject));
       // The cache can lack a deletion by the masters from before a restore.
-      await subject.worker.catalog.refresh("own");
+      await subject.manager.catalog.refresh("own");
       return defect;
     } finally {
       this.#running.delete(check);
     }
   }
 
-  #plan({ worker, index, snapshot }: CheckSubject): ShardCheck[] {
+  #plan({ manager, index, snapshot }: CheckSubject): ShardCheck[] {
     return index.shards.map((shard) => ({
       nodeId: primaryNodeOf(shard),
       order: {
         id: this.#context.session.newId(),
-        repository: wireRepository(worker.link.spec),
+        repository: wireRepository(manager.link.spec),
         manifest_folder: snapshot?.folder ?? "",
         index_uuid: index.uuid,
         shard_id: shard.number,
@@ -109,11 +109,11 @@ export class ArchiveChecks {
     }));
   }
 
-  #isCurrent({ index, shards, worker }: Check): boolean {
+  #isCurrent({ index, shards, manager }: Check): boolean {
     const { state } = this.#context;
     const current = liveIndex(state, index);
-    const repository = state.repositories.get(worker.name);
-    if (repository === undefined || !worker.serves(repository)) return false;
+    const repository = state.repositories.get(manager.name);
+    if (repository === undefined || !manager.serves(repository)) return false;
     if (current?.version !== index.version) return false;
     return current.shards.every((shard) => {
       const { nodeId, order } = shards[shard.number] ?? {};
@@ -145,10 +145,10 @@ function stallReason({ shards }: Check): string {
   return firstText(shards, "problem") ?? `node [${nodeId}] makes no progress, or needs an upgrade`;
 }
 
-async function defectOfRecord({ worker, index, snapshot }: CheckSubject): Promise<string> {
+async function defectOfRecord({ manager, index, snapshot }: CheckSubject): Promise<string> {
   if (snapshot === undefined) return "the snapshot is missing";
   try {
-    for await (const line of readState(worker.link.read, snapshot.folder, snapshot)) {
+    for await (const line of readState(manager.link.read, snapshot.folder, snapshot)) {
       if (line.kind === "index" && line.index.uuid === index.uuid) return "";
     }
     return "the manifest lacks the record of the index";

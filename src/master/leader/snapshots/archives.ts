@@ -32,7 +32,7 @@ import { BackgroundTask } from "./background-task.js";
 import type { Context } from "./context.js";
 import type { ListedSnapshot } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
-import type { RepositoryWorker } from "./repository-worker.js";
+import type { RepositoryManager } from "./repository-manager.js";
 import { restorableIndices } from "./stored-snapshots.js";
 
 export type ArchiveNeed =
@@ -42,7 +42,7 @@ export type ArchiveNeed =
 /** The leader's memory about one need of one index. */
 interface Attempts {
   readonly kind: ArchiveNeed["kind"];
-  readonly worker: RepositoryWorker;
+  readonly manager: RepositoryManager;
   readonly task: BackgroundTask;
   /** The result of the last check. An empty defect means that the snapshot has passed. */
   checked?: { readonly version: number; readonly id: string | undefined; readonly defect: string };
@@ -60,7 +60,7 @@ interface Attempts {
 interface Subject {
   readonly index: IndexRecord;
   readonly attempts: Attempts;
-  readonly worker: RepositoryWorker;
+  readonly manager: RepositoryManager;
   readonly pending: SnapshotRef | undefined;
   readonly nameBase: string;
 }
@@ -69,7 +69,7 @@ export class Archives {
   /** Called when a check of the index has ended. */
   onChange: (indexName: string) => void = () => undefined;
   readonly #context: Context;
-  readonly #workers: ReadonlyMap<string, RepositoryWorker>;
+  readonly #managers: ReadonlyMap<string, RepositoryManager>;
   readonly #checks: ArchiveChecks;
   /** By index UUID. */
   readonly #attempts = new Map<string, Attempts>();
@@ -81,11 +81,11 @@ export class Archives {
 
   constructor(
     context: Context,
-    workers: ReadonlyMap<string, RepositoryWorker>,
+    managers: ReadonlyMap<string, RepositoryManager>,
     checks: ArchiveChecks,
   ) {
     this.#context = context;
-    this.#workers = workers;
+    this.#managers = managers;
     this.#checks = checks;
   }
 
@@ -113,7 +113,7 @@ export class Archives {
     this.#provenAtMs.set(proof, provenAtMs);
     const delayMs = settingValue(this.#context.state.settings, clusterSettings.lateDeleteDelay);
     if (nowMs - provenAtMs > delayMs + limits.proofLifeMs) return false;
-    const catalog = this.#workers.get(snapshot.repository)?.catalog;
+    const catalog = this.#managers.get(snapshot.repository)?.catalog;
     return catalog?.findOwn(snapshot.id) !== undefined && catalog.task.problem === undefined;
   }
 
@@ -124,37 +124,37 @@ export class Archives {
 
   #decide(index: IndexRecord, need: ArchiveNeed): Step | ArchiveWait {
     const { repository, nameBase } = targetOf(this.#context.state, index, need);
-    const worker = this.#workers.get(repository);
-    if (worker === undefined) return unusableRepository(repository, "is not registered");
-    if (worker.link.spec.isReadOnly) return unusableRepository(repository, "is read-only");
-    const { isLoaded, task } = worker.catalog;
+    const manager = this.#managers.get(repository);
+    if (manager === undefined) return unusableRepository(repository, "is not registered");
+    if (manager.link.spec.isReadOnly) return unusableRepository(repository, "is read-only");
+    const { isLoaded, task } = manager.catalog;
     if (!isLoaded || task.problem !== undefined) {
-      return working(`reading repository [${repository}]`, worker.problem?.message);
+      return working(`reading repository [${repository}]`, manager.problem?.message);
     }
-    const attempts = this.#attemptsOf(index, need, worker);
+    const attempts = this.#attemptsOf(index, need, manager);
     this.#reservations.delete(attempts);
     const pending = pendingSnapshotOf(this.#context.state, index, repository);
-    const subject = { index, attempts, worker, pending, nameBase };
+    const subject = { index, attempts, manager, pending, nameBase };
     return (
       this.#jobWait(subject) ??
       (need.kind === "snapshot" ? this.#passAction(subject) : this.#prove(subject))
     );
   }
 
-  #attemptsOf(index: IndexRecord, { kind }: ArchiveNeed, worker: RepositoryWorker): Attempts {
+  #attemptsOf(index: IndexRecord, { kind }: ArchiveNeed, manager: RepositoryManager): Attempts {
     const known = this.#attempts.get(index.uuid);
-    if (known?.kind === kind && known.worker === worker) return known;
+    if (known?.kind === kind && known.manager === manager) return known;
     const task = new BackgroundTask(this.#context, `archive the index ${index.name}`);
-    const attempts = { kind, worker, task };
+    const attempts = { kind, manager, task };
     this.#attempts.set(index.uuid, attempts);
     return attempts;
   }
 
-  #jobWait({ pending, worker, attempts }: Subject): ArchiveWait | undefined {
+  #jobWait({ pending, manager, attempts }: Subject): ArchiveWait | undefined {
     const job = pending && this.#context.state.snapshotJobs.get(pending.id);
     if (job === undefined || job.stage === "deleting") return undefined;
-    const problem = worker.problem?.message ?? repeatedFailure(attempts);
-    return working(`taking snapshot [${worker.name}:${job.name}]`, problem);
+    const problem = manager.problem?.message ?? repeatedFailure(attempts);
+    return working(`taking snapshot [${manager.name}:${job.name}]`, problem);
   }
 
   #passAction(subject: Subject): Step | ArchiveWait {
@@ -166,12 +166,12 @@ export class Archives {
   }
 
   #prove(subject: Subject): Step | ArchiveWait {
-    const { index, worker, attempts } = subject;
-    const ref = subject.pending ?? { ...passedSnapshotOf(index), repository: worker.name };
+    const { index, manager, attempts } = subject;
+    const ref = subject.pending ?? { ...passedSnapshotOf(index), repository: manager.name };
     const snapshot = findArchive(subject, ref);
     const { checked } = attempts;
     if (checked?.version !== index.version || checked.id !== snapshot?.id) {
-      return this.#check({ index, worker, snapshot }, attempts);
+      return this.#check({ index, manager, snapshot }, attempts);
     }
     if (snapshot === undefined) return this.#begin(subject, undefined);
     if (checked.defect !== "") return this.#begin(subject, checked.defect);
@@ -179,14 +179,14 @@ export class Archives {
   }
 
   #check(subject: CheckSubject, attempts: Attempts): ArchiveWait {
-    const { index, worker, snapshot } = subject;
+    const { index, manager, snapshot } = subject;
     const { task } = attempts;
     const checks = this.#checks;
     const wait = primariesWait(this.#context.state, index);
     if (wait !== undefined) return wait;
-    if (!task.isRunning && checks.countIn(worker) >= limits.archiveChecksCountMax) {
-      const problem = checks.problemOf((other) => other.worker === worker);
-      return working(`waiting for other checks in repository [${worker.name}]`, problem);
+    if (!task.isRunning && checks.countIn(manager) >= limits.archiveChecksCountMax) {
+      const problem = checks.problemOf((other) => other.manager === manager);
+      return working(`waiting for other checks in repository [${manager.name}]`, problem);
     }
     task.request(async () => {
       const defect = await checks.run(subject, () => this.#attempts.get(index.uuid) !== attempts);
@@ -196,26 +196,26 @@ export class Archives {
     });
     const problem = checks.problemOf((other) => other.index.uuid === index.uuid);
     return working(
-      `checking the snapshot in repository [${worker.name}]`,
+      `checking the snapshot in repository [${manager.name}]`,
       problem ?? task.problem?.message ?? repeatedFailure(attempts),
     );
   }
 
   #begin(subject: Subject, defect: string | undefined): Step | ArchiveWait {
     const context = this.#context;
-    const { index, worker, attempts, nameBase } = subject;
+    const { index, manager, attempts, nameBase } = subject;
     const wait = primariesWait(context.state, index) ?? this.#retryWait(subject, defect);
     if (wait !== undefined) return wait;
-    if (this.#queuedCount(worker) >= limits.archiveJobsCountMax) {
-      const problem = worker.problem?.message ?? repeatedFailure(attempts);
-      return working(`waiting for other snapshots in repository [${worker.name}]`, problem);
+    if (this.#queuedCount(manager) >= limits.archiveJobsCountMax) {
+      const problem = manager.problem?.message ?? repeatedFailure(attempts);
+      return working(`waiting for other snapshots in repository [${manager.name}]`, problem);
     }
     this.#reservations.set(attempts, context.monotonicMs());
     const name = archiveName(nameBase, context.wallMs(), context.session.random.uint32());
     attempts.begun = { name, terms: termsOf(index) };
     return {
       kind: "beginSnapshot",
-      repository: worker.name,
+      repository: manager.name,
       name,
       checkedVersion: context.state.version,
     };
@@ -224,7 +224,7 @@ export class Archives {
   /** Waits for the backoff, and deletes a failed archive, so that failures do not pile up. */
   #retryWait(subject: Subject, defect: string | undefined): ArchiveWait | undefined {
     const context = this.#context;
-    const { pending, worker, attempts } = subject;
+    const { pending, manager, attempts } = subject;
     if (pending === undefined) return undefined;
     const { repository, id, name } = pending;
     if (attempts.failure?.id !== id) {
@@ -237,7 +237,7 @@ export class Archives {
     const wait = failing(`waiting to repeat snapshot [${repository}:${name}]`, reason);
     if (context.monotonicMs() < retryAtMs) return wait;
     const isUseless = defect !== undefined && isOfPresentPrimaries(subject, name);
-    if (!isUseless && worker.catalog.findOwn(id)?.result !== "FAILED") return undefined;
+    if (!isUseless && manager.catalog.findOwn(id)?.result !== "FAILED") return undefined;
     const target = { repository, snapshots: [{ id, name }], checkedVersion: context.state.version };
     attempts.task.request(() => context.propose({ kind: "snapshot.delete", ...target }));
     return wait;
@@ -249,7 +249,7 @@ export class Archives {
     return ended?.detail ?? "the snapshot was deleted, or did not finish";
   }
 
-  #queuedCount(worker: RepositoryWorker): number {
+  #queuedCount(manager: RepositoryManager): number {
     const { snapshotJobs } = this.#context.state;
     const expiredMs = this.#context.monotonicMs() - limits.archiveReservationMs;
     for (const [key, atMs] of this.#reservations) {
@@ -260,8 +260,8 @@ export class Archives {
         .filter((job) => job.stage !== "deleting" && job.isArchive === true)
         .map(({ repository }) => repository),
     );
-    const reserved = [...this.#reservations.keys()].map((attempts) => attempts.worker.name);
-    return [...ofJobs, ...reserved].filter((name) => name === worker.name).length;
+    const reserved = [...this.#reservations.keys()].map((attempts) => attempts.manager.name);
+    return [...ofJobs, ...reserved].filter((name) => name === manager.name).length;
   }
 }
 
@@ -310,8 +310,8 @@ function targetOf(
 }
 
 /** A restored index has a new UUID, so the archive in its record does not count for it. */
-function findArchive({ worker, index }: Subject, { id }: SnapshotRef): ListedSnapshot | undefined {
-  const snapshot = worker.catalog.findOwn(id);
+function findArchive({ manager, index }: Subject, { id }: SnapshotRef): ListedSnapshot | undefined {
+  const snapshot = manager.catalog.findOwn(id);
   if (snapshot === undefined) return undefined;
   return restorableIndices(snapshot).some(({ uuid }) => uuid === index.uuid) ? snapshot : undefined;
 }

@@ -7,7 +7,7 @@ import { readShards, type StoredShard } from "../../../common/repository/manifes
 import type { ChainTracker } from "./chain-tracker.js";
 import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";
 import { orderKey } from "./orders.js";
-import type { RepositoryWorker } from "./repository-worker.js";
+import type { RepositoryManager } from "./repository-manager.js";
 import { compareSnapshots, type IndexTip, restorableIndices } from "./stored-snapshots.js";
 
 type ShardReader = (tip: IndexTip, shard: number) => Promise<StoredShard | undefined>;
@@ -25,15 +25,15 @@ type ShardCoverage = Coverage & Pick<LiveChain, "isFlushed">;
 
 /** `hasPolicy` is true if an enabled policy uses the repository now. */
 export async function flushAndCover(
-  worker: RepositoryWorker,
+  manager: RepositoryManager,
   snapshot: ListedSnapshot,
   indexUuids: readonly string[],
   hasPolicy: boolean,
 ): Promise<ReadonlyMap<string, Coverage>> {
   const uuids = new Set(indexUuids);
   const indices = restorableIndices(snapshot).filter(({ uuid }) => uuids.has(uuid));
-  const live = await worker.chains.flush(indices, () => liveChains(worker, indices));
-  const { snapshots } = worker.catalog.list();
+  const live = await manager.chains.flush(indices, () => liveChains(manager, indices));
+  const { snapshots } = manager.catalog.list();
   const ofCluster = snapshots.filter(({ clusterUuid }) => clusterUuid === snapshot.clusterUuid);
   const mayBeFollowed = hasPolicy || ofCluster.some(({ policy }) => policy !== "");
   const later = ofCluster
@@ -45,7 +45,7 @@ export async function flushAndCover(
       .map((index) => ({ index, snapshot: one })),
   );
   const histories = Map.groupBy(tips, ({ index }) => index.uuid);
-  const read = shardReader(worker, uuids);
+  const read = shardReader(manager, uuids);
   const coverages = new Map<string, Coverage>();
   for (const { uuid, shards } of indices) {
     const parts: ShardCoverage[] = [];
@@ -91,7 +91,7 @@ function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean):
 }
 
 function liveChains(
-  { chains }: RepositoryWorker,
+  { chains }: RepositoryManager,
   indices: readonly ListedIndex[],
 ): ReadonlyMap<string, LiveChain> {
   const live = new Map<string, LiveChain>();
@@ -113,7 +113,7 @@ function liveChain(chains: ChainTracker, key: string, chain: string): LiveChain 
 }
 
 /** Reads each manifest once, and keeps only the requested indices. */
-function shardReader({ link }: RepositoryWorker, uuids: ReadonlySet<string>): ShardReader {
+function shardReader({ link }: RepositoryManager, uuids: ReadonlySet<string>): ShardReader {
   type Indices = Map<string, readonly StoredShard[]>;
   const manifests = new Map<string, Promise<Indices>>();
   const readIndices = async (snapshot: ListedSnapshot): Promise<Indices> => {

@@ -8,7 +8,7 @@ import { selectCandidates, snapshotCandidates } from "./index-selection.js";
 import type { PolicyHealth } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import { orderKey, primaryNodeOf } from "./orders.js";
-import type { RepositoryWorker } from "./repository-worker.js";
+import type { RepositoryManager } from "./repository-manager.js";
 
 export interface Selection {
   readonly indices: readonly IndexRecord[];
@@ -38,7 +38,7 @@ export function selectIndices(
 /** True if the chains cannot restore the current index, and its primaries can take a snapshot. */
 export function needsExtraSnapshot(
   state: ClusterState,
-  { catalog, chains }: RepositoryWorker,
+  { catalog, chains }: RepositoryManager,
   { uuid, version, shards, state: indexState }: IndexRecord,
 ): boolean {
   const stored = catalog.tips.get(uuid)?.index;
@@ -62,13 +62,13 @@ export function isStartingSuccessor(index: IndexRecord, nowMs: number): boolean 
 }
 
 export function protectionOf(
-  worker: RepositoryWorker | undefined,
+  manager: RepositoryManager | undefined,
   indices: readonly IndexRecord[],
 ): Protection {
   const unprotected: string[] = [];
   let oldest: Omit<Protection, "unprotected"> = { restorableAtMs: undefined, lagging: undefined };
   for (const { name, uuid } of indices) {
-    const shards = worker && shardTimes(worker, uuid);
+    const shards = manager && shardTimes(manager, uuid);
     if (shards === undefined) unprotected.push(name);
     for (const { atMs, reason } of shards ?? []) {
       if (atMs >= (oldest.restorableAtMs ?? Infinity)) continue;
@@ -80,7 +80,7 @@ export function protectionOf(
 
 /** Undefined if the index has no snapshot, or if its newest one is known to be damaged. */
 function shardTimes(
-  { catalog, chains }: RepositoryWorker,
+  { catalog, chains }: RepositoryManager,
   uuid: string,
 ): { readonly atMs: number; readonly reason: string }[] | undefined {
   const tip = catalog.tips.get(uuid);

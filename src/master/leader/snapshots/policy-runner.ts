@@ -20,7 +20,7 @@ import {
   selectIndices,
   type Selection,
 } from "./policy-indices.js";
-import type { RepositoryWorker } from "./repository-worker.js";
+import type { RepositoryManager } from "./repository-manager.js";
 import type { RestoreTests } from "./restore-tests.js";
 import { expiredSnapshots } from "./retention.js";
 import { dueTask, policyTimes } from "./schedule.js";
@@ -51,18 +51,18 @@ export class PolicyRunner {
     return this.policy.isEnabled ? this.#select().indices : [];
   }
 
-  step(worker: RepositoryWorker | undefined): void {
-    const isLoaded = worker?.catalog.isLoaded ?? true;
-    this.#protection = isLoaded ? protectionOf(worker, this.#select().indices) : undefined;
+  step(manager: RepositoryManager | undefined): void {
+    const isLoaded = manager?.catalog.isLoaded ?? true;
+    this.#protection = isLoaded ? protectionOf(manager, this.#select().indices) : undefined;
     const { name, repository, isEnabled } = this.policy;
-    if (!isEnabled || (!isLoaded && worker?.catalog.task.problem === undefined)) return;
-    if (worker !== undefined) this.#testIfDue(worker);
+    if (!isEnabled || (!isLoaded && manager?.catalog.task.problem === undefined)) return;
+    if (manager !== undefined) this.#testIfDue(manager);
     const jobs = jobsOf(this.#context.state, repository);
     if (jobs.some((job) => job.stage !== "deleting" && job.policy === name)) return;
     const task = dueTask(this.policy, this.#context.wallMs());
     if (task === "creation") this.#request(task, () => this.create());
-    else if (task === "deletion") this.#request(task, (run) => this.#delete(run, worker));
-    else if (worker !== undefined) this.#addExtraIfNeeded(worker);
+    else if (task === "deletion") this.#request(task, (run) => this.#delete(run, manager));
+    else if (manager !== undefined) this.#addExtraIfNeeded(manager);
   }
 
   async create(): Promise<Begun> {
@@ -133,28 +133,28 @@ export class PolicyRunner {
     return { id, name };
   }
 
-  #addExtraIfNeeded(worker: RepositoryWorker): void {
+  #addExtraIfNeeded(manager: RepositoryManager): void {
     const { state, tuning } = this.#context;
     const { extra, creation } = this.policy.tasks;
     const nowMs = this.#context.wallMs();
     if (nowMs < extra.lastRunAtMs + tuning.extraGapMs) return;
     // The schedule decides when the first snapshot begins.
-    if (creation.lastSuccess === undefined && this.#newestScheduled(worker) === undefined) return;
-    if (worker.catalog.own.stored === undefined || worker.jobs.run !== undefined) return;
+    if (creation.lastSuccess === undefined && this.#newestScheduled(manager) === undefined) return;
+    if (manager.catalog.own.stored === undefined || manager.jobs.run !== undefined) return;
     // A rollover also changes the old index. A snapshot of only that one would delay the next one.
     if (this.followed.some((index) => isStartingSuccessor(index, nowMs))) return;
-    const indices = this.followed.filter((index) => needsExtraSnapshot(state, worker, index));
+    const indices = this.followed.filter((index) => needsExtraSnapshot(state, manager, index));
     if (indices.length > 0) this.#request("extra", () => this.#begin("extra", indices));
   }
 
-  async #delete(run: PolicyRun, worker: RepositoryWorker | undefined): Promise<void> {
+  async #delete(run: PolicyRun, manager: RepositoryManager | undefined): Promise<void> {
     const context = this.#context;
     const { name: policy, repository, deletion } = this.policy;
-    if (worker === undefined) throw rejectionError(repositoryNotFound(repository));
+    if (manager === undefined) throw rejectionError(repositoryNotFound(repository));
     const checkedVersion = context.state.version;
-    await worker.catalog.refresh("own");
+    await manager.catalog.refresh("own");
     const policies = context.state.snapshotPolicies.sortedValues();
-    const expired = expiredSnapshots(worker.catalog.ownList.snapshots, {
+    const expired = expiredSnapshots(manager.catalog.ownList.snapshots, {
       countMin: 1,
       ...deletion,
       policy,
@@ -163,8 +163,8 @@ export class PolicyRunner {
         ...policies.flatMap(({ tasks }) => tasks.test.lastSuccess?.snapshotId ?? []),
         ...this.#tests.unfinished.map(({ snapshot }) => snapshot.id),
         ...context.restoringIds(),
-        ...this.#fallbackIds(worker),
-        ...this.#liveArchiveIds(worker),
+        ...this.#fallbackIds(manager),
+        ...this.#liveArchiveIds(manager),
       ]),
       nowMs: context.wallMs(),
     });
@@ -175,15 +175,15 @@ export class PolicyRunner {
   }
 
   /** Returns the last complete snapshot of each index that has failed in the newest one. */
-  #fallbackIds(worker: RepositoryWorker): string[] {
-    const { indices = [] } = this.#newestScheduled(worker) ?? {};
+  #fallbackIds(manager: RepositoryManager): string[] {
+    const { indices = [] } = this.#newestScheduled(manager) ?? {};
     return indices
       .filter(({ isComplete }) => !isComplete)
-      .flatMap(({ uuid }) => worker.catalog.tips.get(uuid)?.snapshot.id ?? []);
+      .flatMap(({ uuid }) => manager.catalog.tips.get(uuid)?.snapshot.id ?? []);
   }
 
   /** Returns the archives of existing indices, which their policies would take again. */
-  #liveArchiveIds({ catalog }: RepositoryWorker): string[] {
+  #liveArchiveIds({ catalog }: RepositoryManager): string[] {
     const isLive = (index: IndexRef): boolean =>
       liveIndex(this.#context.state, index) !== undefined;
     return catalog.ownList.snapshots
@@ -191,14 +191,14 @@ export class PolicyRunner {
       .map(({ id }) => id);
   }
 
-  #testIfDue(worker: RepositoryWorker): void {
+  #testIfDue(manager: RepositoryManager): void {
     const { nextRunAtMs = Infinity } = policyTimes(this.policy).test;
     if (this.#context.wallMs() < nextRunAtMs || this.#tests.unfinished.length > 0) return;
-    const snapshot = this.#newestScheduled(worker);
-    if (snapshot !== undefined) this.#tests.start(worker, snapshot);
+    const snapshot = this.#newestScheduled(manager);
+    if (snapshot !== undefined) this.#tests.start(manager, snapshot);
   }
 
-  #newestScheduled({ catalog }: RepositoryWorker): ListedSnapshot | undefined {
+  #newestScheduled({ catalog }: RepositoryManager): ListedSnapshot | undefined {
     return catalog.ownList.snapshots.findLast(
       ({ policy, isExtra, result }) =>
         policy === this.policy.name && !isExtra && result !== "FAILED",

@@ -16,11 +16,11 @@ import type { Context } from "./context.js";
 import type { ListedIndex, ListedSnapshot, RestoreTestStatus } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import { orderKey } from "./orders.js";
-import type { RepositoryWorker } from "./repository-worker.js";
+import type { RepositoryManager } from "./repository-manager.js";
 import { restorableIndices } from "./stored-snapshots.js";
 
 interface Test {
-  readonly worker: RepositoryWorker;
+  readonly manager: RepositoryManager;
   readonly snapshot: ListedSnapshot;
   /** The policy that records the result, or empty. */
   readonly policy: string;
@@ -51,13 +51,13 @@ export class RestoreTests {
 
   statusOf(repository: string, snapshotId: string): RestoreTestStatus | undefined {
     const test = this.#tests.findLast(
-      ({ worker, snapshot }) => worker.name === repository && snapshot.id === snapshotId,
+      ({ manager, snapshot }) => manager.name === repository && snapshot.id === snapshotId,
     );
     return test && { ...test.status };
   }
 
-  start(worker: RepositoryWorker, snapshot: ListedSnapshot): RestoreTestStatus {
-    const known = this.statusOf(worker.name, snapshot.id);
+  start(manager: RepositoryManager, snapshot: ListedSnapshot): RestoreTestStatus {
+    const known = this.statusOf(manager.name, snapshot.id);
     if (known?.state === "IN_PROGRESS") return known;
     if (this.unfinished.length >= limits.testsCountMax) {
       throw new MasterError("overloaded", "too many restore tests are waiting; try again later");
@@ -73,10 +73,10 @@ export class RestoreTests {
       shardsCount: restorableIndices(snapshot).reduce((sum, { shards }) => sum + shards.length, 0),
       testedShardsCount: 0,
     };
-    const isOwn = snapshot.clusterUuid === worker.catalog.own.clusterUuid;
+    const isOwn = snapshot.clusterUuid === manager.catalog.own.clusterUuid;
     // An extra snapshot has only some of the policy's indices.
     const policy = isOwn && !snapshot.isExtra ? snapshot.policy : "";
-    const test = { worker, snapshot, status, policy };
+    const test = { manager, snapshot, status, policy };
     this.#tests.push(test);
     this.#queue = this.#queue.then(() => this.#run(test));
     return { ...status };
@@ -97,7 +97,7 @@ export class RestoreTests {
 
   async #run(test: Test): Promise<void> {
     const { clock, log, signal } = this.#context.session;
-    const { status, snapshot, worker } = test;
+    const { status, snapshot, manager } = test;
     let isInterrupted = false;
     try {
       await this.#testRecords(test);
@@ -116,13 +116,13 @@ export class RestoreTests {
     const { reason } = status;
     status.state = reason === "" ? "SUCCESS" : "FAILED";
     status.endedAtMs = this.#context.wallMs();
-    const fields = { repository: worker.name, snapshot: snapshot.name, reason };
+    const fields = { repository: manager.name, snapshot: snapshot.name, reason };
     const level = reason === "" ? "info" : "warn";
     log[level]({ event: "restore-test-ended", ...fields }, "restore test ended");
     this.#context.wake();
   }
 
-  async #testRecords({ worker: { link }, snapshot }: Test): Promise<void> {
+  async #testRecords({ manager: { link }, snapshot }: Test): Promise<void> {
     if (snapshot.result === "FAILED") throw link.error(`the snapshot failed: ${snapshot.reason}`);
     const missing = new Map(snapshot.indices.map(({ uuid, name }) => [uuid, name]));
     for await (const line of readState(link.read, snapshot.folder, snapshot)) {
@@ -137,13 +137,13 @@ export class RestoreTests {
     index: ListedIndex,
     { number, chain }: ListedIndex["shards"][number],
   ): Promise<void> {
-    const { worker, snapshot, status } = test;
+    const { manager, snapshot, status } = test;
     const source = {
-      repository: wireRepository(worker.link.spec),
+      repository: wireRepository(manager.link.spec),
       manifest_folder: snapshot.folder,
       index_uuid: index.uuid,
     };
-    const nodes = (await worker.link.nodes()).sort((a, b) => freeBytesOf(b) - freeBytesOf(a));
+    const nodes = (await manager.link.nodes()).sort((a, b) => freeBytesOf(b) - freeBytesOf(a));
     let reason = "";
     for (const node of nodes.slice(0, limits.triedNodesCountMax)) {
       const order = { id: this.#context.session.newId(), source, shard_id: number };
@@ -151,13 +151,13 @@ export class RestoreTests {
       const place = `shard ${number} of index [${index.name}] on node [${node.nodeId}]`;
       reason = `${place}: ${failure.slice(0, limits.reasonLengthMax)}`;
       if (isDamaged) {
-        worker.chains.noteDamage(orderKey(index.uuid, number), chain);
+        manager.chains.noteDamage(orderKey(index.uuid, number), chain);
         status.reason ||= reason;
       } else if (failure !== "") continue;
       status.testedShardsCount += 1;
       return;
     }
-    throw worker.link.error(reason);
+    throw manager.link.error(reason);
   }
 
   async #attemptOn(
@@ -181,7 +181,7 @@ export class RestoreTests {
   }
 
   #throwIfStopped(test: Test): void {
-    const { link } = test.worker;
+    const { link } = test.manager;
     if (!this.#isListed(test)) throw link.error("the snapshot was removed during the test");
     const limitMs = this.#context.state.snapshotPolicies.get(test.policy)?.test?.timeLimitMs;
     if (this.#context.wallMs() - test.status.startedAtMs > (limitMs ?? Infinity)) {
@@ -189,16 +189,16 @@ export class RestoreTests {
     }
   }
 
-  #isListed({ worker, snapshot }: Test): boolean {
-    const repository = this.#context.state.repositories.get(worker.name);
-    if (repository === undefined || !worker.serves(repository)) return false;
-    return worker.catalog.list().snapshots.some(({ id }) => id === snapshot.id);
+  #isListed({ manager, snapshot }: Test): boolean {
+    const repository = this.#context.state.repositories.get(manager.name);
+    if (repository === undefined || !manager.serves(repository)) return false;
+    return manager.catalog.list().snapshots.some(({ id }) => id === snapshot.id);
   }
 
   async #record(test: Test): Promise<void> {
     const { state, session } = this.#context;
     const policy = state.snapshotPolicies.get(test.policy);
-    if (policy?.repository !== test.worker.name || !this.#isListed(test)) return;
+    if (policy?.repository !== test.manager.name || !this.#isListed(test)) return;
     const { reason, startedAtMs, snapshotId, snapshotName, shardsCount } = test.status;
     const isSuccess = reason === "";
     const detail = isSuccess ? `restored ${counted(shardsCount, "shard")}` : reason;

@@ -34,14 +34,14 @@ import { defaultTuning, limits, type SnapshotTuning } from "./limits.js";
 import { type NodeOrders, NodeSync } from "./node-sync.js";
 import { PolicyRunner } from "./policy-runner.js";
 import type { RepositoryLink } from "./repository-link.js";
-import { RepositoryWorker } from "./repository-worker.js";
+import { RepositoryManager } from "./repository-manager.js";
 import { RestoreTests } from "./restore-tests.js";
 import { verifyRepository } from "./verification.js";
 
 export class SnapshotDriver implements LeaderSnapshots {
   readonly archives: Archives;
   readonly #context: Context;
-  readonly #workers = new Map<string, RepositoryWorker>();
+  readonly #managers = new Map<string, RepositoryManager>();
   readonly #policies = new Map<string, PolicyRunner>();
   readonly #tests: RestoreTests;
   readonly #checks: ArchiveChecks;
@@ -61,9 +61,9 @@ export class SnapshotDriver implements LeaderSnapshots {
     });
     this.#tests = new RestoreTests(this.#context);
     this.#checks = new ArchiveChecks(this.#context);
-    this.archives = new Archives(this.#context, this.#workers, this.#checks);
+    this.archives = new Archives(this.#context, this.#managers, this.#checks);
     this.#sync = new NodeSync(this.#context, (nodeId, { chains, tests, checks }) => {
-      for (const report of chains) this.#workers.get(report.repository)?.note(nodeId, report);
+      for (const report of chains) this.#managers.get(report.repository)?.note(nodeId, report);
       for (const report of tests) this.#tests.note(report);
       for (const report of checks) this.#checks.note(report);
     });
@@ -77,7 +77,7 @@ export class SnapshotDriver implements LeaderSnapshots {
     this.#isActive ||= repositories.size + snapshotPolicies.size > 0;
     if (!this.#isActive) return;
     this.#hasChanges = true;
-    this.#updateWorkers();
+    this.#updateManagers();
     for (const name of this.#policies.keys()) {
       if (!snapshotPolicies.has(name)) this.#policies.delete(name);
     }
@@ -108,31 +108,31 @@ export class SnapshotDriver implements LeaderSnapshots {
   async verify(spec: RepositorySpec, options: Verification): Promise<readonly string[]> {
     const nodeIds = await verifyRepository(this.#context, spec, options);
     // A registration can have created the folder again, so the cache may be outdated.
-    this.#workers.get(spec.name)?.catalog.keepFresh(0);
+    this.#managers.get(spec.name)?.catalog.keepFresh(0);
     return nodeIds;
   }
 
   async refresh(repository: string, scope: "own" | "all"): Promise<void> {
-    await this.#worker(repository).catalog.refresh(scope);
+    await this.#manager(repository).catalog.refresh(scope);
   }
 
   list(repository: string): SnapshotList | undefined {
-    const { catalog } = this.#worker(repository);
+    const { catalog } = this.#manager(repository);
     return catalog.isLoaded ? catalog.list() : undefined;
   }
 
   progress(repository: string, snapshotId: string): readonly ShardProgress[] | undefined {
-    const run = this.#workers.get(repository)?.jobs.run;
+    const run = this.#managers.get(repository)?.jobs.run;
     return run?.job.id === snapshotId ? run.progress() : undefined;
   }
 
   readShards(repository: string, snapshot: ListedSnapshot): AsyncIterable<IndexShards> {
-    const { link } = this.#worker(repository);
+    const { link } = this.#manager(repository);
     return withMasterErrors(link, readShards(link.read, snapshot.folder, snapshot));
   }
 
   readState(repository: string, snapshot: ListedSnapshot): AsyncIterable<StateLine> {
-    const { link } = this.#worker(repository);
+    const { link } = this.#manager(repository);
     return withMasterErrors(link, readState(link.read, snapshot.folder, snapshot));
   }
 
@@ -141,27 +141,27 @@ export class SnapshotDriver implements LeaderSnapshots {
     snapshot: ListedSnapshot,
     indexUuids: readonly string[],
   ): Promise<ReadonlyMap<string, Coverage>> {
-    const worker = this.#worker(repository);
+    const manager = this.#manager(repository);
     const hasPolicy = [...this.#policies.values()].some(
       ({ policy }) => policy.isEnabled && policy.repository === repository,
     );
     try {
-      return await flushAndCover(worker, snapshot, indexUuids, hasPolicy);
+      return await flushAndCover(manager, snapshot, indexUuids, hasPolicy);
     } catch (thrown) {
-      throw converted(worker.link, thrown);
+      throw converted(manager.link, thrown);
     }
   }
 
   async cleanUp(repository: string): Promise<number> {
-    return await this.#worker(repository).cleanUp();
+    return await this.#manager(repository).cleanUp();
   }
 
   async removeCluster(repository: string, clusterUuid: string): Promise<number> {
-    return await this.#worker(repository).removeCluster(clusterUuid);
+    return await this.#manager(repository).removeCluster(clusterUuid);
   }
 
   startTest(repository: string, snapshot: ListedSnapshot): RestoreTestStatus {
-    return this.#tests.start(this.#worker(repository), snapshot);
+    return this.#tests.start(this.#manager(repository), snapshot);
   }
 
   testStatus(repository: string, snapshotId: string): RestoreTestStatus | undefined {
@@ -177,7 +177,7 @@ export class SnapshotDriver implements LeaderSnapshots {
   health(): SnapshotHealth {
     const isWarm = this.#context.monotonicMs() >= this.#warmAtMs;
     return {
-      repositories: [...this.#workers.values()].map((worker) => worker.health()),
+      repositories: [...this.#managers.values()].map((manager) => manager.health()),
       policies: [...this.#policies.values()].map((runner) => runner.health(isWarm)),
     };
   }
@@ -188,45 +188,47 @@ export class SnapshotDriver implements LeaderSnapshots {
     return Math.min(this.#stepMs * factor, limits.stepPauseMsMax);
   }
 
-  #worker(name: string): RepositoryWorker {
-    const worker = this.#workers.get(name);
-    if (worker === undefined) throw rejectionError(repositoryNotFound(name));
-    return worker;
+  #manager(name: string): RepositoryManager {
+    const manager = this.#managers.get(name);
+    if (manager === undefined) throw rejectionError(repositoryNotFound(name));
+    return manager;
   }
 
-  #updateWorkers(): void {
+  #updateManagers(): void {
     const { repositories } = this.#context.state;
-    for (const [name, worker] of this.#workers) {
+    for (const [name, manager] of this.#managers) {
       const repository = repositories.get(name);
-      if (repository !== undefined && worker.serves(repository)) worker.link.spec = repository;
+      if (repository !== undefined && manager.serves(repository)) manager.link.spec = repository;
       else {
-        worker.link.close();
-        this.#workers.delete(name);
+        manager.link.close();
+        this.#managers.delete(name);
       }
     }
     for (const repository of repositories.values()) {
-      if (this.#workers.has(repository.name)) continue;
-      this.#workers.set(repository.name, new RepositoryWorker(this.#context, repository));
+      if (this.#managers.has(repository.name)) continue;
+      this.#managers.set(repository.name, new RepositoryManager(this.#context, repository));
     }
   }
 
   #step(nowMs: number): void {
     const runners = [...this.#policies.values()];
     let isComplete = true;
-    for (const worker of this.#workers.values()) {
-      const own = runners.filter(({ policy }) => policy.repository === worker.name);
+    for (const manager of this.#managers.values()) {
+      const own = runners.filter(({ policy }) => policy.repository === manager.name);
       const followed = own.flatMap((runner) => runner.followed);
-      worker.step(followed);
-      isComplete &&= worker.knowsOrders(followed);
+      manager.step(followed);
+      isComplete &&= manager.knowsOrders(followed);
     }
-    for (const runner of runners) runner.step(this.#workers.get(runner.policy.repository));
-    const orders = [...this.#workers.values()].flatMap(({ chains }) => [...chains.orders.values()]);
+    for (const runner of runners) runner.step(this.#managers.get(runner.policy.repository));
+    const orders = [...this.#managers.values()].flatMap(({ chains }) => [
+      ...chains.orders.values(),
+    ]);
     if (!isComplete && nowMs < this.#warmAtMs) return;
     const byNode = Map.groupBy(orders, ({ nodeId }) => nodeId);
     const ordersOf = (nodeId: string): NodeOrders => {
       const chains = byNode.get(nodeId)?.map(({ order }) => order) ?? [];
       const names = new Set(chains.map(({ repository }) => repository));
-      const repositories = [...names].map((name) => wireRepository(this.#worker(name).link.spec));
+      const repositories = [...names].map((name) => wireRepository(this.#manager(name).link.spec));
       const checks = this.#checks.ordersOf(nodeId);
       return { repositories, chains, checks, tests: this.#tests.ordersOf(nodeId) };
     };

@@ -15,7 +15,7 @@ import type { IndexRef } from "./orders.js";
 import { RepositoryLink } from "./repository-link.js";
 import { Sweeper } from "./sweeper.js";
 
-export class RepositoryWorker {
+export class RepositoryManager {
   readonly name: string;
   readonly link: RepositoryLink;
   readonly catalog: Catalog;
