@@ -2,6 +2,7 @@
  * The table of allowed imports matches the architecture: the modules that handle calls cannot
  * depend on those for rare cases. The gate "imports" holds the sources against the same table.
  */
+import { readdirSync } from "node:fs";
 import { createRequire } from "node:module";
 import { describe, expect, it } from "vitest";
 
@@ -10,8 +11,15 @@ interface Rule {
   readonly to: { readonly path: readonly string[] };
 }
 
-const { allowed } = createRequire(import.meta.url)("../../.dependency-cruiser.cjs") as {
+interface Boundary {
+  readonly name: string;
+  readonly from: { readonly path: string };
+  readonly to: { readonly path: string };
+}
+
+const { allowed, forbidden } = createRequire(import.meta.url)("../../.dependency-cruiser.cjs") as {
   readonly allowed: readonly Rule[];
+  readonly forbidden: readonly Boundary[];
 };
 
 function isAllowed(from: string, to: string): boolean {
@@ -47,5 +55,29 @@ describe("the dependency rules", () => {
     ["src/common/net/grpc/server-call.ts", "src/common/net/http2/server-connection.ts"],
   ])("let a layer import a lower layer (%s imports %s)", (from, to) => {
     expect(isAllowed(from, to)).toBe(true);
+  });
+});
+
+describe("the five folders of src/", () => {
+  const isForbidden = (from: string, to: string): boolean =>
+    forbidden
+      .filter(({ name }) => name.includes("-imports-"))
+      .some((rule) => new RegExp(rule.from.path).test(from) && new RegExp(rule.to.path).test(to));
+  const folders = ["cli", "common", "master", "node", "tools"];
+
+  it("are the only ones", () => {
+    const entries = readdirSync(new URL("../../src", import.meta.url));
+    expect(entries.sort()).toEqual(["bootstrap.mjs", ...folders]);
+  });
+
+  it.each([
+    ["common", ["common"]],
+    ["master", ["common", "master"]],
+    ["node", ["common", "node"]],
+    ["cli", ["cli", "common"]],
+    ["tools", folders],
+  ])("let a new file in %s import at most %j", (from, expected) => {
+    const open = folders.filter((to) => !isForbidden(`src/${from}/a.ts`, `src/${to}/b.ts`));
+    expect(open).toEqual(expected);
   });
 });
