@@ -221,7 +221,7 @@ async function sampleDrain(
   return samples;
 }
 
-// Faster: unit/master/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
+// Faster: unit/master/placement/explain/drain-progress, e2e/dashboard/dashboard, e2e/cli
 describe("the drain of a data node", () => {
   it("moves all shards, unreplicated ones first, even if the client disconnects", async () => {
     const args = ["--recovery-bytes-per-sec", "400KiB"];

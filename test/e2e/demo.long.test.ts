@@ -1,4 +1,4 @@
-/** Loads all Debian packages into the demo cluster. Faster: demo.slow.test.ts. */
+/** Loads all Debian packages into the demo cluster. Faster: demo.push.test.ts. */
 import { describeLoad } from "./demo.suite.js";
 
 describeLoad({ isFullSize: true });

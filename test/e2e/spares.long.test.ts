@@ -1,7 +1,7 @@
 /**
  * Lost masters are replaced automatically, with real processes.
  *
- * CI checks the same behaviour faster: packaging/machines.sh, unit/master/cluster/membership/lost-masters,
+ * CI checks the same behaviour faster: e2e/packaging/machines.sh, unit/master/cluster/membership/lost-masters,
  * the simulator.
  */
 import { afterEach, expect, it } from "vitest";

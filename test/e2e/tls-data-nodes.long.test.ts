@@ -2,8 +2,8 @@
  * Data nodes switch to TLS and back, one at a time, as docs/security.md describes. Meanwhile,
  * clients write documents, and create and delete indices.
  *
- * CI checks the same behaviour faster: e2e/tls, security/permission-table,
- * unit/node/devnode/plain-text-rule, contract/certified-callers.
+ * CI checks the same behaviour faster: e2e/tls, integration/security/permission-table,
+ * unit/node/devnode/plain-text-rule, integration/contract/certified-callers.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -4,8 +4,8 @@
  * node's Go mode stands for them; GO_NODES names the folder of the real ones, `go-data` and
  * `go-coordination`, and then documents are written through two of these meanwhile.
  *
- * CI checks the same behaviour faster: e2e/tls, security/permission-table,
- * unit/node/devnode/plain-text-rule, contract/certified-callers.
+ * CI checks the same behaviour faster: e2e/tls, integration/security/permission-table,
+ * unit/node/devnode/plain-text-rule, integration/contract/certified-callers.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

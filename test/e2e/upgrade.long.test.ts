@@ -2,7 +2,7 @@
  * The commands of docs/upgrade.md, word for word, against three real masters under load. The step
  * that installs a new release only restarts the master here.
  *
- * CI checks the same behaviour faster: packaging/machines.sh, `npm run upgrade`.
+ * CI checks the same behaviour faster: e2e/packaging/machines.sh, `npm run upgrade`.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 

@@ -76,16 +76,16 @@ export const largeIndexShardsCount = 12;
 export const numberField = "mapped_number";
 
 /** Stores `count` documents of the maximum size. The reads at the limits need them. */
-export function largeDocuments(count: number = largeCount): HttpRequest {
-  return bulk(largeIndex, count, (at) => indexed(word(at), padded(documentBytes)));
+export function largeDocuments(): HttpRequest {
+  return bulk(largeIndex, largeCount, (at) => indexed(word(at), padded(documentBytes)));
 }
 
-/** Each has a response with up to `count` of the large documents. */
-export function largeReads(count: number = largeCount): Record<string, () => HttpRequest> {
+/** Each has a response with large documents. */
+export function largeReads(): Record<string, () => HttpRequest> {
   return {
     "the largest document": () => ({ method: "GET", path: `/${largeIndex}/_doc/${word(0)}` }),
-    "the largest _mget": () => post(`/${largeIndex}/_mget`, { ids: listOf(count, word) }),
-    "the largest hits": () => post(`/${largeIndex}/_search`, { size: count }),
+    "the largest _mget": () => post(`/${largeIndex}/_mget`, { ids: listOf(largeCount, word) }),
+    "the largest hits": () => post(`/${largeIndex}/_search`, { size: largeCount }),
   };
 }
 

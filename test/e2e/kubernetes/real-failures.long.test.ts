@@ -2,7 +2,7 @@
  * Failures of masters in Kubernetes mode, with a real API server and a real etcd. Clients write at
  * every master meanwhile. failures.test.ts has more of it, in virtual time.
  *
- * CI checks the same behaviour faster: kubernetes/failures, contract/kubernetes-control-plane,
+ * CI checks the same behaviour faster: e2e/kubernetes/failures, integration/contract/kubernetes-control-plane,
  * e2e/kubernetes.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";

@@ -161,7 +161,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "lifecycle delete s", output: /^deleted/, lineForJson: "lifecycle delete idle" },
   { line: "lifecycle stop", output: /management\.enabled +false/ },
   { line: "lifecycle start", output: /^started all policies/m },
-  // These data nodes allow no repository. test/e2e/snapshot-commands.slow.test.ts has the successes.
+  // These data nodes allow no repository. test/e2e/snapshot-commands.push.test.ts has the successes.
   ...["protect", "register"].map((name) => ({
     line: `snapshot ${name} {scratch}`,
     output: /path_repo/,

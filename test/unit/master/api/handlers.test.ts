@@ -1,4 +1,4 @@
-/** Results of gRPC handlers, over a real connection to one master. contract/grpc/ has more. */
+/** Results of gRPC handlers, over a real connection to one master. integration/contract/grpc/ has more. */
 import { status } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
 
