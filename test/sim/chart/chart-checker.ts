@@ -17,6 +17,27 @@ interface Leadership {
   readonly members: readonly MemberView[];
 }
 
+export interface RejectionFacts {
+  /** Names of the claims that belong to another cluster, or that are left to the operator. */
+  readonly unknownClaims: readonly string[];
+  readonly side: Backend | undefined;
+  readonly featureVersion: number;
+}
+
+/** True if these facts contain the reason that the message of a failed Job names. */
+export function isJustified(
+  message: string,
+  { mode, join }: Pick<Values, "mode" | "join">,
+  { unknownClaims, side, featureVersion }: RejectionFacts,
+): boolean {
+  const [, claims] = /kubectl delete pvc (.*)/.exec(message) ?? [];
+  if (claims !== undefined) return claims.split(" ").every((one) => unknownClaims.includes(one));
+  const [, pod] = /: (\S+) is no member/.exec(message) ?? [];
+  if (pod !== undefined) return join && unknownClaims.includes(claimOf(pod));
+  if (message.includes("starts no move")) return mode === "auto" && side === "raft";
+  return message.includes("finish the upgrade") && featureVersion < featureVersions.moveRecord;
+}
+
 export class ChartChecker {
   /** Pods that Helm has started with `join`, and that are no members. The operator adds none. */
   readonly leftToOperator: Set<Master> = new Set<Master>();
@@ -60,19 +81,12 @@ export class ChartChecker {
     this.#checkClusters();
   }
 
-  /** True if the simulation knows the reason that the message of a failed Job names. */
-  isJustified(message: string, { mode, join }: Values): boolean {
-    const unknown = [...this.#workloads.claims]
+  /** Returns a copy of the current facts that can justify a rejection. */
+  rejectionFacts(): RejectionFacts {
+    const unknownClaims = [...this.#workloads.claims]
       .filter(([machine, { isForeign }]) => isForeign || this.leftToOperator.has(machine))
       .map(([machine]) => claimOf(podNameOf(machine)));
-    const [, claims] = /kubectl delete pvc (.*)/.exec(message) ?? [];
-    if (claims !== undefined) return claims.split(" ").every((one) => unknown.includes(one));
-    const [, pod] = /: (\S+) is no member/.exec(message) ?? [];
-    if (pod !== undefined) return join && unknown.includes(claimOf(pod));
-    if (message.includes("starts no move")) return mode === "auto" && this.newest?.side === "raft";
-    return (
-      message.includes("finish the upgrade") && this.featureVersion < featureVersions.moveRecord
-    );
+    return { unknownClaims, side: this.newest?.side, featureVersion: this.featureVersion };
   }
 
   /** The highest feature version that a running master has applied, or 0. */

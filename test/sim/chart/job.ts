@@ -17,7 +17,7 @@ import { addressOf } from "../kubernetes/master.js";
 import { EventLoop } from "../event-loop.js";
 import { between, chance } from "../seeded.js";
 import type { Site } from "../site/site.js";
-import type { ChartChecker } from "./chart-checker.js";
+import type { ChartChecker, RejectionFacts } from "./chart-checker.js";
 import { answer, type ObjectRequest } from "./object-api.js";
 import type { Master, Workloads } from "./workloads.js";
 
@@ -38,8 +38,16 @@ export interface JobDeps {
   readonly faults: JobFaults;
 }
 
-/** The message of a failure is in `error`. */
-export type Ending = "succeeded" | "killed" | { readonly error: string };
+interface Failure {
+  readonly error: string;
+  /**
+   * The facts at the arrival of the Job's last call. The cluster can change right after that call,
+   * for example if the move of an earlier Job ends. Undefined if no call has arrived.
+   */
+  readonly facts?: RejectionFacts | undefined;
+}
+
+export type Ending = "succeeded" | "killed" | Failure;
 
 interface Call<T> {
   /** Undefined for a read. */
@@ -60,6 +68,7 @@ export class Job {
   readonly #random: Random;
   readonly #loop: EventLoop;
   #lastChange = "";
+  #facts: RejectionFacts | undefined;
   #onEnd: (ending: Ending) => void = () => undefined;
 
   constructor(revision: Revision, random: Random, deps: JobDeps) {
@@ -103,7 +112,7 @@ export class Job {
 
   #fail(thrown: unknown): void {
     if (thrown instanceof FatalError || thrown instanceof MasterError)
-      this.#end({ error: thrown.message });
+      this.#end({ error: thrown.message, facts: this.#facts });
     else
       this.#deps.site.findings.add("process died", `the Job: ${String((thrown as Error).stack)}`);
   }
@@ -218,6 +227,7 @@ export class Job {
       if (isLast) site.coverage.count("Job killed with a call in flight");
       site.world.after(between(random, 0.5, isLast ? inFlightMsMax : 10), () => {
         if (isNew) site.note(`the Job's call arrives: ${change}`);
+        this.#facts = checker.rejectionFacts();
         const result = deliver();
         if (change !== undefined) checker.check(`the Job's ${change}`);
         const respond = (): void => {

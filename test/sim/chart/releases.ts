@@ -19,7 +19,7 @@ import type { RaftMachine } from "../site/raft-machine.js";
 import type { Recovery } from "../site/recovery.js";
 import { modeOf } from "../site/simulation.js";
 import { Site } from "../site/site.js";
-import { ChartChecker } from "./chart-checker.js";
+import { ChartChecker, isJustified } from "./chart-checker.js";
 import { type Command, Helm } from "./helm.js";
 import type { Ending, JobFaults } from "./job.js";
 import { drawValues, raftCountMax, type Values } from "./revisions.js";
@@ -148,11 +148,9 @@ class Releases implements ActivePart {
     if (this.#result === undefined) return;
     const { values, ending } = this.#result;
     if (typeof ending !== "string") {
-      findings.expect(
-        this.#checker.isJustified(ending.error, values),
-        "repeat",
-        () => ending.error,
-      );
+      const { error, facts } = ending;
+      const hasReason = facts !== undefined && isJustified(error, values, facts);
+      findings.expect(hasReason, "repeat", () => error);
       coverage.count("last revision rejected");
     } else {
       const differences = (): string[] => this.#checker.differencesFrom(values);
