@@ -23,7 +23,12 @@ import { leaderCallsMax, leaderRetryMs } from "../limits.js";
 import type { Reader } from "../read-policy.js";
 import { type CallContext, withLimits } from "../call-context.js";
 import { leaderReplaced, unlessReplaced } from "../leader-change.js";
-import { cancelledError, notLeaderError, stoppingError } from "../call-errors.js";
+import {
+  cancelledError,
+  LeadershipEndedError,
+  notLeaderError,
+  stoppingError,
+} from "../call-errors.js";
 
 /**
  * The leader's placement data: lookup tables over the cluster state (`view`), the reports of data
@@ -96,7 +101,11 @@ export class LeaderCalls {
       if (leader.movedTo !== undefined) throw rejectionError(clusterMovedRejection(leader.movedTo));
       if (leader.isSelf) {
         const leaderContext = await this.leader(context);
-        if (leaderContext !== undefined) return call.serve(leaderContext);
+        try {
+          if (leaderContext !== undefined) return await call.serve(leaderContext);
+        } catch (thrown) {
+          if (!(thrown instanceof LeadershipEndedError)) throw thrown;
+        }
       } else if (context.forwardedFor !== undefined) {
         // A call is forwarded at most once, because two members can each assume that the other one
         // leads.

@@ -7,10 +7,11 @@ import type { HeldCopy } from "../../placement/view/copy-choice.js";
 import type { StoredIndex } from "../../state/encoding/stored-index.js";
 import { activePrimary } from "../../state/indices/shard-copies.js";
 import type { ClusterState, ShardRef } from "../../../common/model/model.js";
+import { LeadershipEndedError } from "../call-errors.js";
 import { nodeCallMs, parallelCallsCountMax } from "../limits.js";
 import { listed } from "../words.js";
 
-type Queries = Pick<LeaderQueries, "clientOf">;
+type Queries = Pick<LeaderQueries, "clientOf" | "view">;
 type DataNodeClient = NonNullable<ReturnType<Queries["clientOf"]>>;
 
 /** Each call ends within its deadline, so none needs to be cancelled. */
@@ -21,6 +22,9 @@ export function nodeCallLimits(): { readonly deadlineMs: number; readonly signal
 /**
  * A registration replaces the client of a node, which ends its calls. The read is then repeated
  * once. Returns undefined if the node has no client.
+ *
+ * @throws LeadershipEndedError if the read fails and this member no longer leads. The end of a
+ * leadership closes all clients, so that failure does not show that the node is down.
  */
 export async function readFromNode<Response extends { readonly ok: boolean }>(
   queries: Queries,
@@ -28,9 +32,11 @@ export async function readFromNode<Response extends { readonly ok: boolean }>(
   read: (client: DataNodeClient) => Promise<Response> | undefined,
 ): Promise<Response | undefined> {
   const client = queries.clientOf(nodeId);
-  const response = await (client && read(client));
+  let response = await (client && read(client));
   const next = queries.clientOf(nodeId);
-  return response?.ok === true || next === undefined || next === client ? response : read(next);
+  if (response?.ok !== true && next !== undefined && next !== client) response = await read(next);
+  if (response?.ok !== true && queries.view() === undefined) throw new LeadershipEndedError();
+  return response;
 }
 
 export interface ShardHolding extends HeldCopy {

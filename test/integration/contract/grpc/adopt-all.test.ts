@@ -192,3 +192,31 @@ it.each(["getNodeStats", "describeIndex"])(
     expect(indices).toMatchObject([{ index_name: "books", outcome: "OUTCOME_ADOPTED" }]);
   },
 );
+
+it.each([
+  ["AdoptAllIndices", "getNodeStats", {}],
+  ["AdoptAllIndices", "describeIndex", {}],
+  ["AdoptIndex", "describeIndex", { index_name: "books" }],
+] as const)("%s restarts after an election during %s", async (call, method, request) => {
+  const { controlPlane, deps } = harness;
+  const books = recordOf("books");
+  const dangling = [{ indexName: "books", indexUuid: books.index.uuid, shard: 0 }];
+  scene.commit({ kind: "node.dangling", epoch: 1, nodeId: "n1", dangling });
+  hold("n1", [books]);
+  const leader = controlPlane.leaderView;
+  const interrupted = Promise.withResolvers<void>();
+  duringCalls(method, () => {
+    controlPlane.setLeader({ ...leader, nodeId: "", grpcAddress: "", isSelf: false });
+    deps.leaderQueries.clients.clear();
+    setImmediate(interrupted.resolve);
+    return { ok: false };
+  });
+
+  const adoption = client.ok(call, request);
+  await interrupted.promise;
+  hold("n1", [books]);
+  controlPlane.setLeader({ ...leader, epoch: leader.epoch + 1 });
+
+  await adoption;
+  expect([...controlPlane.state.indices.keys()]).toEqual(["books"]);
+});
