@@ -58,6 +58,7 @@ describe("the simulator", () => {
     ["a Job ends between the Service and the StatefulSet", "chart", 442888195],
     ["the operator removes `join` without adding the masters", "chart", 442888332],
     ["an earlier move ends just after a Job has rejected the mode `auto`", "chart", 99031487],
+    ["a master that was never added blocks the update of the pods", "chart", 138811164],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],
     ["only an outdated copy knows the stopped node of a forced primary", "documents", 652272646],
     ["a replica is removed just after its primary has stopped", "documents", 385147235],

@@ -154,13 +154,26 @@ class Releases implements ActivePart {
       coverage.count("last revision rejected");
     } else {
       const differences = (): string[] => this.#checker.differencesFrom(values);
-      for (let count = 0; count < 120 && differences().length > 0; count += 1)
+      for (let count = 0; count < 120 && differences().length > 0; count += 1) {
+        if (!values.join) this.#unblockUpdate();
         await this.#site.pass(1000);
+      }
       findings.expect(differences().length === 0, "repeat", () => differences().join("; "));
       coverage.count("revision reached");
     }
     await recovery.untilWritten("the cluster accepts writes after the last command");
   };
+
+  /**
+   * Without `join`, a master that the operator has never added exits with status 79. Kubernetes then
+   * updates no further pod of the StatefulSet, so the operator deletes the outdated ones.
+   */
+  #unblockUpdate(): void {
+    const { leftToOperator } = this.#checker;
+    const workloads = this.#workloads;
+    const blocks = (one: Master): boolean => workloads.pods.has(one) && one.exit?.code === 79;
+    if ([...leftToOperator].some(blocks)) workloads.updateWithout(leftToOperator);
+  }
 
   #faultEffects(): Record<string, Effect> {
     const workloads = this.#workloads;

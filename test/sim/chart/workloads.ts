@@ -82,6 +82,15 @@ export class Workloads {
     this.#site.note(`the pod ${podNameOf(master)} is terminating`);
   }
 
+  /** Deletes the next outdated Raft pod, as an operator does if `skipped` pods block the update. */
+  updateWithout(skipped: ReadonlySet<Master>): void {
+    const set = this.objects.get("StatefulSet");
+    const others = this.machines
+      .slice(0, set?.spec?.replicas ?? 0)
+      .filter((one) => !skipped.has(one));
+    this.#updateNext(set, others);
+  }
+
   /** Ends the delays of slow pods. */
   hurry(): void {
     this.slowRate = 0;
@@ -113,6 +122,10 @@ export class Workloads {
       else if (pod === undefined) this.#create(master, owner);
       else if (pod.owner.uid !== owner.uid) this.terminate(master);
     }
+    this.#updateNext(owner, wanted);
+  }
+
+  #updateNext(owner: Stored | undefined, wanted: readonly Master[]): void {
     const isSettled = (master: Master): boolean =>
       this.pods.get(master)?.ending === undefined && (master.loop?.runningMs ?? 0) > readyMs;
     const outdated = wanted.findLast(
