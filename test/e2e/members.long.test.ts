@@ -14,10 +14,7 @@ import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
 import { send } from "../support/node/http-requests.js";
 import { ProcessCluster, type MasterProcessConfig } from "../support/process-cluster.js";
-import { eventually } from "../support/processes.js";
-
-/** The default, which these daemons use. */
-const electionTimeoutMs = 1_000;
+import { electionTimeoutMs, eventually } from "../support/processes.js";
 
 let cluster: ProcessCluster | undefined;
 const clients: MasterClient[] = [];

@@ -10,7 +10,7 @@ import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually } from "../support/processes.js";
 
 it("a data node and the CLI continue with another master", { timeout: 180_000 }, async () => {
-  const cluster = await ProcessCluster.start(3, 1);
+  const cluster = await ProcessCluster.start(3, 1, { adaptsElectionTimeout: true });
   onTestFinished(() => cluster.close());
   const endpoints = cluster.configs.flatMap((_, at) => ["--endpoint", cluster.grpcAddress(at)]);
   // A command that waits for its share of this timeout fails the test.

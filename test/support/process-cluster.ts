@@ -104,9 +104,19 @@ export class ProcessCluster {
     return new ProcessCluster(directory, configs, discoveryFlags);
   }
 
-  /** Starts the masters and the data nodes n1, n2, …, and waits until the nodes are ready. */
-  static async start(mastersCount: number, nodesCount: number): Promise<ProcessCluster> {
+  /**
+   * Starts the masters and the data nodes n1, n2, …, and waits until the nodes are ready.
+   * `adaptsElectionTimeout` is for tests of the default timeout, or of the time of a failover.
+   */
+  static async start(
+    mastersCount: number,
+    nodesCount: number,
+    { adaptsElectionTimeout = false }: { readonly adaptsElectionTimeout?: boolean } = {},
+  ): Promise<ProcessCluster> {
     const cluster = await ProcessCluster.create(mastersCount);
+    if (adaptsElectionTimeout) {
+      for (const master of cluster.masters) master.hasFixedElectionTimeout = false;
+    }
     try {
       cluster.startAll();
       const repositories = join(cluster.directory, "repositories");

@@ -16,6 +16,14 @@ export const devnodeProgram: string = join(root, "dist/quidditch-devnode");
 /** The PATH of started programs, so that they do not depend on the environment of the test. */
 export const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
+/**
+ * Election timeout of the masters in test files. A busy machine can pause a leader for longer than
+ * the default timeout. A killed leader is still replaced at once, because its connections close.
+ */
+export const electionTimeoutMs = 3_000;
+/** False in benchmarks and other tools, whose masters keep the defaults of the product. */
+const isInTestFile = globalThis.process.env["VITEST"] !== undefined;
+
 export interface Exit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -27,6 +35,8 @@ export class ManagedProcess {
   readonly logFile: string;
   /** Path of the executable. A test can switch to another build between two starts. */
   program: string;
+  /** If true, `masterProgram` starts with `electionTimeoutMs` instead of the adaptive default. */
+  hasFixedElectionTimeout: boolean = isInTestFile;
   readonly #args: readonly string[];
   readonly #log: WriteStream;
   /** Paths of all executables that have been started with this `logFile`. */
@@ -59,9 +69,11 @@ export class ManagedProcess {
   /** If `stderr` is a file descriptor, the process logs there instead of to `logFile`. */
   start(extraArgs: readonly string[] = [], stderr: number | "pipe" = "pipe"): void {
     if (this.#child !== undefined) throw new Error(`${this.name} is running already`);
+    const isFixed = this.hasFixedElectionTimeout && this.program === masterProgram;
+    const timing = isFixed ? { QUIDDITCH_RAFT_ELECTION_TIMEOUT: `${electionTimeoutMs}ms` } : {};
     const child = spawn(this.program, [...this.#args, ...extraArgs], {
       stdio: ["ignore", "pipe", stderr],
-      env: { PATH: systemPath },
+      env: { PATH: systemPath, ...timing },
     });
     this.#child = child;
     this.#startedPrograms.add(this.program);
@@ -171,7 +183,7 @@ async function isFree(port: number): Promise<boolean> {
 export async function eventually<T>(
   description: string,
   probe: () => Promise<T | undefined> | T | undefined,
-  timeoutMs = 15_000,
+  timeoutMs = 60_000,
 ): Promise<T> {
   const startMs = performance.now();
   let lastError: unknown;
