@@ -34,12 +34,14 @@ export function client(i: number): MasterClient {
 
 /** Waits until master `i` knows a leader, and returns the number of that leader. */
 export async function waitForLeader(cluster: ProcessCluster, i = 0): Promise<number> {
-  return eventually("the master reports a leader", async () => {
+  const probe = async (): Promise<number | undefined> => {
     const state = await client(i).state("CONSISTENCY_LINEARIZABLE", 2000);
     const leaderId = state.master_node?.node_id;
     const leaderNumber = cluster.configs.findIndex(({ nodeId }) => nodeId === leaderId);
     return leaderNumber === -1 ? undefined : leaderNumber;
-  });
+  };
+  // This time includes the start of the masters, which is slow on a busy machine.
+  return eventually("the master reports a leader", probe, 60_000);
 }
 
 /** Waits until the masters with these numbers have the same state. Returns their statuses. */

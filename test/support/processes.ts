@@ -183,7 +183,7 @@ async function isFree(port: number): Promise<boolean> {
 export async function eventually<T>(
   description: string,
   probe: () => Promise<T | undefined> | T | undefined,
-  timeoutMs = 60_000,
+  timeoutMs = 15_000,
 ): Promise<T> {
   const startMs = performance.now();
   let lastError: unknown;
