@@ -51,7 +51,7 @@ it.each<[string, Step]>([
   ["an exit status", shell("tests", "exit 3")],
   ["a signal", shell("tests", "kill -9 $$")],
   ["a failure of the first of two commands", shell("tests", "false", "true")],
-  ["a missing program", { name: "tests", commands: [["test/ci/missing.sh"]] }],
+  ["a missing program", { name: "tests", commands: [["./missing.sh"]] }],
   ["a missing report", { ...shell("tests", "true"), testFiles: ["a.test.ts"] }],
   ["a failed test", fakeTests({ statuses: ["failed"], exitStatus: 1 })],
   ["a file that does not load", fakeTests({ statuses: [], file: { status: "failed" } })],

@@ -12,7 +12,7 @@ export interface Step {
   readonly startsClusters?: true;
   /** True if the step needs the programs that `downloads` installs. */
   readonly needsDownloads?: true;
-  /** Only these steps get `QUIDDITCH_API_SERVER`, because a master rejects unknown variables. */
+  /** Only these steps get `QUIDDITCH_API_SERVER`, which older releases may reject as unknown. */
   readonly needsApiServer?: true;
   /** Without root, the step is skipped. */
   readonly needsRoot?: true;

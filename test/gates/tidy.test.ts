@@ -112,6 +112,24 @@ describe("source files", () => {
     expect(lines).toEqual([]);
   });
 
+  it("name only paths in src/ and test/ that exist", () => {
+    const files = [...filesBelow("src"), ...filesBelow("test")];
+    const pages = [...filesBelow("docs"), ...files].filter((file) => file.endsWith(".md"));
+    // A path can end early, as a filter of `npm test` does. Imports end with `.js`.
+    const known = `\n${files.join("\n")}`;
+    const isKnown = (path: string): boolean => known.includes(`\n${path.replace(/\.(js)?$/, "")}`);
+    const missing = [...texts, ...pages].flatMap((file) =>
+      (
+        read(file)
+          .replaceAll(/from "\..*/g, "")
+          .match(/(?<![\w-])(src|test)\/[\w./-]+/g) ?? []
+      )
+        .filter((path) => !isKnown(path))
+        .map((path) => `${file}: ${path}`),
+    );
+    expect(missing).toEqual([]);
+  });
+
   it("have kebab-case names", () => {
     const names = ours.map((file) => basename(file));
     const kebab = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z]+)+$/;

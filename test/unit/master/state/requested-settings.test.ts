@@ -157,7 +157,8 @@ describe("validation of settings", () => {
     const source = readdirSync(folder, { recursive: true, encoding: "utf8" })
       .filter(
         (file) =>
-          file.endsWith(".ts") && !/(settings|rule)-table|^(state.opensearch|generated)/.test(file),
+          file.endsWith(".ts") &&
+          !/(settings|rule)-table|^(master.state.opensearch|common.generated)/.test(file),
       )
       .map((file) => readFileSync(new URL(file, folder), "utf8"))
       .join("\n");

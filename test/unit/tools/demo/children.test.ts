@@ -19,7 +19,7 @@ it("child processes exit when the demo is killed, even if they have just started
   const program = join(folder, "demo.ts");
   writeFileSync(
     program,
-    `import { Children } from "${root}/src/tooling/demo/children.ts";
+    `import { Children } from "${root}/src/tools/demo/children.ts";
     const children = new Children(() => undefined);
     const ids = ["a", "b", "c"];
     for (const id of ids) {
