@@ -204,11 +204,11 @@ it.each([
   scene.commit({ kind: "node.dangling", epoch: 1, nodeId: "n1", dangling });
   hold("n1", [books]);
   const leader = controlPlane.leaderView;
-  const interrupted = Promise.withResolvers<void>();
+  const interrupted = Promise.withResolvers<undefined>();
   duringCalls(method, () => {
     controlPlane.setLeader({ ...leader, nodeId: "", grpcAddress: "", isSelf: false });
     deps.leaderQueries.clients.clear();
-    setImmediate(interrupted.resolve);
+    setImmediate(interrupted.resolve, undefined);
     return { ok: false };
   });
 
