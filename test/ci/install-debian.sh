@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # As root on Debian, installs programs that some tests need: a gRPC client in Python, tools for
-# network faults, etcd, kubectl, a browser, programs that scrape metrics, systemd-nspawn, pip, and Java.
+# network faults, etcd, kubectl, a browser, scrapers of metrics, systemd-nspawn, pip, and Java.
 set -euo pipefail
 [ "$(id -u)" = 0 ] && command -v apt-get > /dev/null || exit 0
 export DEBIAN_FRONTEND=noninteractive

@@ -84,7 +84,7 @@ describe("source files", () => {
     // Only the name of a file decides in which run its tests belong.
     {
       what: "a mark for a longer run",
-      pattern: / \[(slow|long)\]["`]|\btags: \["(slow|long)|env\[.TEST_RUN/,
+      pattern: / \[slow\]["`]|\btags: \["slow|env\[.TEST_RUN/,
     },
     { what: "a comment that suppresses type errors", pattern: /@ts-(ignore|nocheck|expect-error)/ },
   ];

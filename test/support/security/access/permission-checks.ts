@@ -1,5 +1,5 @@
 /**
- * Sends requests as every kind of caller, and compares the outcomes with the documented permissions.
+ * Sends requests as every kind of caller, and compares the results with the documented rights.
  * Each connection offers the TLS session of an administrator, which would give it that role if
  * sessions were resumed.
  */
