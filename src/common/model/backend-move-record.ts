@@ -1,13 +1,5 @@
 /** The record of a move between Raft and the Kubernetes API, as the cluster state stores it. */
-import {
-  boolean,
-  type Codec,
-  natural,
-  object,
-  oneOf,
-  optional,
-  string,
-} from "./codec.js";
+import { boolean, type Codec, natural, object, oneOf, optional, string } from "./codec.js";
 
 const movePhases = ["copying", "closed", "cancelling", "cancelled", "refused", "finished"] as const;
 

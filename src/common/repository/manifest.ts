@@ -16,10 +16,7 @@ import {
   trueCodec,
   union,
 } from "../model/codec.js";
-import {
-  type LifecyclePolicySpec,
-  lifecyclePolicySpecCodec,
-} from "../model/lifecycle-policy.js";
+import { type LifecyclePolicySpec, lifecyclePolicySpecCodec } from "../model/lifecycle-policy.js";
 import { type IndexMetadata, indexMetadataCodec } from "../model/model.js";
 import { type PolicySpec, policySpecCodec } from "../model/snapshot-policy.js";
 import { type Template, templateCodec } from "../model/template.js";

@@ -16,11 +16,7 @@ import { FatalError, diskFailure, systemFailure } from "../../common/base/errors
 import { type Disk, systemCode } from "./disk.js";
 import type { KeyValuePair, KeyValueStore, OpenKeyValue } from "../../common/host/key-value.js";
 import { stateOperationsPerTurnCount } from "../../common/host/limits.js";
-import {
-  largeStateBytes,
-  stateBatchLengthMax,
-  stateBatchOperationsCountMax,
-} from "./limits.js";
+import { largeStateBytes, stateBatchLengthMax, stateBatchOperationsCountMax } from "./limits.js";
 import {
   appliedKey,
   type AppliedState,

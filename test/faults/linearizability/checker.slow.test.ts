@@ -6,11 +6,7 @@ import { checkLinearizable, type Verdict } from "./checker.js";
 import { explain } from "./explain.js";
 import { neverReturned, type Model, type Operation } from "./model.js";
 import { keyValueModel, type KeyValueInput } from "./models/key-value.js";
-import {
-  registerModel,
-  type RegisterInput,
-  type RegisterOutput,
-} from "./models/register.js";
+import { registerModel, type RegisterInput, type RegisterOutput } from "./models/register.js";
 import { isLinearizableByForce, simulatedHistory, type HistoryShape } from "./histories.js";
 
 type RegisterOperation = Operation<RegisterInput, RegisterOutput>;

@@ -8,11 +8,7 @@ import {
   type IndexHistory,
 } from "./index-history.js";
 import { neverReturned, type Operation } from "./model.js";
-import type {
-  IndexInput,
-  IndexOutput,
-  IndexView,
-} from "./models/index-catalogue.js";
+import type { IndexInput, IndexOutput, IndexView } from "./models/index-catalogue.js";
 
 type IndexOperation = Operation<IndexInput, IndexOutput>;
 type Times = readonly [calledAt: number, returnedAt: number];

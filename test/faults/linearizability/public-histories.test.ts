@@ -4,11 +4,7 @@ import { checkLinearizable } from "./checker.js";
 import { neverReturned } from "./model.js";
 import { keyValueModel } from "./models/key-value.js";
 import { registerModel } from "./models/register.js";
-import {
-  parseJepsenLog,
-  parseKeyValueLog,
-  publishedVerdict,
-} from "./public-histories.js";
+import { parseJepsenLog, parseKeyValueLog, publishedVerdict } from "./public-histories.js";
 
 const jepsen = (process: number, type: string, call: string): string =>
   `INFO  jepsen.util - ${String(process)}\t:${type}\t:${call}`;

@@ -20,12 +20,7 @@ import {
 import { openLevel } from "../../../common/host/level-key-value.js";
 import { type Suspicion, writeSuspicion } from "../../storage/set-aside.js";
 import type { MemberId } from "../../raft/types.js";
-import type {
-  BootstrapRecord,
-  Introduction,
-  RefusalCode,
-  Transport,
-} from "../../peers/types.js";
+import type { BootstrapRecord, Introduction, RefusalCode, Transport } from "../../peers/types.js";
 import {
   outdatedError,
   recordedCluster,

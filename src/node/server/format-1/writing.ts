@@ -2,11 +2,7 @@
  * Applies a batch in one transaction. Indexing costs less for many documents together, so a few new
  * documents can stay unindexed until a later batch or a search. They are always the last rows.
  */
-import {
-  DamagedStoreError,
-  type StoreBatch,
-  type StoredDocument,
-} from "../../library/engine.js";
+import { DamagedStoreError, type StoreBatch, type StoredDocument } from "../../library/engine.js";
 import { lastIndexedNumber, storedValueOf } from "./sql.js";
 import type { Connection } from "../database/connection.js";
 import { shrink } from "../database/shrinking.js";

@@ -1,13 +1,7 @@
 /** The operations that a worker thread runs on the database at a path. */
 import { dirname } from "node:path";
 import { DamagedStoreError } from "../../library/engine.js";
-import type {
-  LogRecord,
-  NewField,
-  Prepared,
-  Proposal,
-  StoreBatch,
-} from "../../library/engine.js";
+import type { LogRecord, NewField, Prepared, Proposal, StoreBatch } from "../../library/engine.js";
 import type { StoredDocument, StoreSizes } from "../../library/engine.js";
 import type { Root } from "../../search/blocks/layout.js";
 import { bytesOf } from "../../search/blocks/page.js";

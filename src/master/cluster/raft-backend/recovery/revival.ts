@@ -29,12 +29,7 @@ import {
 import type { OpenKeyValue } from "../../../../common/host/key-value.js";
 import { requireCompleteRestore } from "../../../storage/interrupted-restore.js";
 import { readSuspicion, restoreReason, revivalReason } from "../../../storage/set-aside.js";
-import type {
-  BootstrapRecord,
-  Incarnation,
-  PeerAddress,
-  Transport,
-} from "../../../peers/types.js";
+import type { BootstrapRecord, Incarnation, PeerAddress, Transport } from "../../../peers/types.js";
 import { recordCluster, recordedCluster } from "./cluster-record.js";
 import { announceCluster } from "./existing-cluster.js";
 import {
