@@ -1,6 +1,6 @@
 # Written by test/e2e/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/kubernetes.yaml
-# sha256 of the chart: 4ce9c0b4d7de23ebcac2781f4aee7f95f9461fde2fdd544d960cd67093c725da
+# sha256 of the chart: 91a9b796c4c9a13b0914eee514b2cffb79d2daf9cf03c9de183e33a9184f6d37
 ---
 # Source: quidditch-master/templates/kubernetes-masters.yaml
 apiVersion: policy/v1
