@@ -62,7 +62,7 @@ export function allPlan(commit: string): Stage[] {
     simulation("seeds", { mode, from: 1, seedsCount: seedsCounts[mode].all }),
   );
   return [
-    [check, ...batches, mutantSample(commit)],
+    [check],
     [tests("all-tests", filesUpTo("all"), ["--all"])],
     [
       machines("machines", ["--uncompressed"]),
@@ -71,6 +71,7 @@ export function allPlan(commit: string): Stage[] {
       // The tests use the first seeds.
       realProcesses("short-damage", "damage --flips 20 --daemons 3 --seed 1000"),
     ],
+    [...batches, mutantSample(commit)],
   ];
 }
 
