@@ -1,5 +1,5 @@
 /**
- * How the test files run. test/ci/test-files.ts decides which of them run.
+ * Processes and order of the test files. test/ci/test-files.ts decides which of them run.
  *
  * One file runs for each core. The tests of the simulator start after all others have ended, so
  * that they take no processor time from real clusters.

@@ -24,6 +24,7 @@ import { hasReplicas, newIndexSettings } from "../../state/settings/requested-se
 import { mayBeReplacement } from "../../state/nodes/awaited-takeover.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import type { CallContext } from "../call-context.js";
+import { LeadershipEndedError } from "../call-errors.js";
 import { firstReportRetryMs, firstReportWaitMs } from "../limits.js";
 import { runInSlicesIfLong } from "../slicer.js";
 import { shardText, timeText } from "../words.js";
@@ -197,19 +198,29 @@ function mergedSettings(
   };
 }
 
-/** Waits briefly until each of these nodes has reported its shards, unless it is unreachable. */
+/**
+ * Waits briefly until these nodes, or all nodes if the list is empty, have reported their shards.
+ * A new leader has not probed the healthy nodes yet, and could otherwise choose an outdated copy.
+ *
+ * @throws LeadershipEndedError, because the end of a leadership discards all reports.
+ */
 async function waitForFirstReports(
   nodeIds: readonly string[],
   { deadlineMs, signal }: CallContext,
-  { clock, leaderQueries }: AllocationDeps,
+  { clock, controlPlane, leaderQueries }: AllocationDeps,
 ): Promise<void> {
   const endMs = Math.min(clock.monotonicMs() + firstReportWaitMs, deadlineMs);
-  const isPending = (nodeId: string): boolean =>
-    leaderQueries.nodeStats(nodeId)?.isReachable === true &&
-    leaderQueries.reportedCopies(nodeId, "") === undefined;
-  while ([...new Set(nodeIds)].some(isPending) && clock.monotonicMs() < endMs && !signal.aborted) {
+  const nodes = (): ClusterState["nodes"] => controlPlane.local().state.nodes;
+  const isPending = (nodeId: string): boolean => {
+    const stats = leaderQueries.nodeStats(nodeId);
+    if (stats === undefined || leaderQueries.reportedCopies(nodeId, "") !== undefined) return false;
+    return stats.isReachable || nodes().get(nodeId)?.status === "healthy";
+  };
+  const awaited = nodeIds.length > 0 ? [...new Set(nodeIds)] : nodes().sortedKeys();
+  while (awaited.some(isPending) && clock.monotonicMs() < endMs && !signal.aborted) {
     await pause(clock, firstReportRetryMs);
   }
+  if (leaderQueries.view() === undefined) throw new LeadershipEndedError();
 }
 
 interface RequestedIndex {

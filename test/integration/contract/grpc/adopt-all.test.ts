@@ -1,9 +1,11 @@
 /** AdoptAllIndices over a real connection: when masters take over a cluster, and what they skip. */
-import { beforeEach, expect, it, onTestFinished } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { assertDefined } from "../../../../src/common/base/assert.js";
+import { firstReportRetryMs } from "../../../../src/master/api/limits.js";
 import type { DataNodeClient } from "../../../../src/master/leader/requests/data-node-calls.js";
 import { emptyReport } from "../../../../src/master/leader/requests/data-node.js";
+import type { ReportedNodeStats } from "../../../../src/master/placement/view/leader-stats.js";
 import type { StoredIndex } from "../../../../src/master/state/encoding/stored-index.js";
 import { publicUuidOf } from "../../../../src/common/model/adopted-cluster.js";
 import { featureVersionMax } from "../../../../src/master/state/versions.js";
@@ -39,15 +41,16 @@ interface Holdings {
   readonly clusterUuid?: string;
   readonly peerNodeIds?: readonly string[];
   readonly hasRecords?: boolean;
+  readonly primaryTerm?: number;
 }
 
 /** The node has the primary of shard 0 of each index. */
 function hold(nodeId: string, records: readonly StoredIndex[], holdings: Holdings = {}): void {
-  const { clusterUuid = "old", peerNodeIds = [], hasRecords = true } = holdings;
+  const { clusterUuid = "old", peerNodeIds = [], hasRecords = true, primaryTerm = 1 } = holdings;
   const shards = records.map(({ index }) => ({
     ...emptyReport,
     ...{ indexName: index.name, indexUuid: index.uuid, allocationId: `${nodeId}-${index.name}` },
-    ...{ isPrimary: true, primaryTerm: 1, phase: "started", docsCount: 3 },
+    ...{ isPrimary: true, primaryTerm, phase: "started", docsCount: 3 },
     ...(hasRecords && { indexVersion: index.version }),
   }));
   const describeIndex = ({ indexUuid }: { indexUuid: string }): Promise<object> => {
@@ -219,4 +222,63 @@ it.each([
 
   await adoption;
   expect([...controlPlane.state.indices.keys()]).toEqual(["books"]);
+});
+
+describe("AdoptIndex on a new leader that lacks the report of n1", () => {
+  const unprobed = { isReachable: false, isReady: false } as ReportedNodeStats;
+
+  /** n1 has the newer copy. Calls `meanwhile` when the adoption first checks that node. */
+  function prepare(meanwhile: (report: () => void) => void): void {
+    const { leaderQueries } = harness.deps;
+    const books = recordOf("books");
+    const dangling = [{ indexName: "books", indexUuid: books.index.uuid, shard: 0 }];
+    for (const nodeId of ["n1", "n2"])
+      scene.commit({ kind: "node.dangling", epoch: 1, nodeId, dangling });
+    hold("n2", [books]);
+    const report = (): void => {
+      hold("n1", [books], { primaryTerm: 2 });
+    };
+    vi.spyOn(leaderQueries, "nodeStats")
+      .mockReturnValue(unprobed)
+      .mockImplementationOnce(() => {
+        setImmediate(() => {
+          meanwhile(report);
+          harness.clock.advanceSync(firstReportRetryMs);
+        });
+        return unprobed;
+      });
+  }
+
+  it.each([
+    { accept_data_loss: true },
+    { accept_data_loss: false },
+    { accept_data_loss: true, node_ids: ["n1"] },
+  ])("waits for it, and adopts the newer copy (%j)", async (request) => {
+    prepare((report) => {
+      report();
+    });
+    const { shards } = await client.ok("AdoptIndex", { index_name: "books", ...request });
+    expect(shards).toMatchObject([{ node_id: "n1", is_away: false }]);
+  });
+
+  it("restarts if the leadership ends during that wait", async () => {
+    const { controlPlane, deps } = harness;
+    const leader = controlPlane.leaderView;
+    prepare((report) => {
+      controlPlane.setLeader({ ...leader, nodeId: "", grpcAddress: "", isSelf: false });
+      deps.leaderQueries.copiesByNode.clear();
+      vi.mocked(deps.leaderQueries).nodeStats.mockImplementation(() => {
+        setImmediate(() => {
+          report();
+          controlPlane.setLeader({ ...leader, epoch: leader.epoch + 1 });
+        });
+        return undefined;
+      });
+    });
+    const { shards } = await client.ok("AdoptIndex", {
+      index_name: "books",
+      accept_data_loss: true,
+    });
+    expect(shards).toMatchObject([{ node_id: "n1" }]);
+  });
 });
