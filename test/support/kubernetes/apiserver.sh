@@ -109,7 +109,8 @@ wait_for() { # wait_for NAME COMMAND...: retries COMMAND; fails if NAME exits, o
   shift
   for _ in $(seq 600); do
     if "$@" > /dev/null 2>&1; then return 0; fi
-    is_running "$name" || break
+    # Not is_running: a process that was just launched may not have its command line yet.
+    kill -0 "$(cat "$dir/$name.pid")" 2> /dev/null || break
     sleep 0.1
   done
   say "$name did not come up; its log ends with:"
