@@ -57,6 +57,8 @@ export class FakeControlPlane implements ControlPlane {
   readonly #clock: Clock | undefined;
   #clusterTime: ClusterTime | undefined; // Set by `useClock`.
   #rewriteHook: ((command: Command) => Command) | undefined;
+  /** Delays each proposal, as the replication of a log entry does. */
+  beforeCommit: (() => Promise<void>) | undefined;
   #areMembersLost = false;
   #commandsCount = 0;
 
@@ -193,6 +195,7 @@ export class FakeControlPlane implements ControlPlane {
     if (!this.hasLeader) await this.#waitAndFail(options);
     // Yields first, so that the caller's own watch does not fire before `propose` has returned.
     if (this.#checksInvariants) await Promise.resolve();
+    if (this.beforeCommit !== undefined) await this.beforeCommit();
     const rewritten = this.leaderView.isSelf ? this.#rewriteHook?.(original) : undefined;
     const command = rewritten ?? original;
     if (this.#areMembersLost) throw new MasterError("no_leader", "all members are lost");

@@ -6,7 +6,6 @@ import { counted } from "../../../common/base/counted.js";
 import { MasterError, throwIfRejected } from "../../../common/base/errors.js";
 import { isFromClock } from "../../../common/base/unused-numbers.js";
 import type { LeaderQueries } from "../../leader/controller.js";
-import { pause } from "../../../common/host/pause.js";
 import type { HandlerRequest, ResponseOf } from "../../../common/net/protocol/methods.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeReportedCopy } from "../../placement/view/leader-stats.js";
@@ -23,9 +22,6 @@ import {
 import { hasReplicas, newIndexSettings } from "../../state/settings/requested-settings.js";
 import { mayBeReplacement } from "../../state/nodes/awaited-takeover.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
-import type { CallContext } from "../call-context.js";
-import { LeadershipEndedError } from "../call-errors.js";
-import { firstReportRetryMs, firstReportWaitMs } from "../limits.js";
 import { runInSlicesIfLong } from "../slicer.js";
 import { shardText, timeText } from "../words.js";
 import {
@@ -38,6 +34,7 @@ import {
   restoredFields,
 } from "./adoption-plan.js";
 import type { AllocationDeps } from "./allocation-deps.js";
+import { awaitReports } from "./awaited-reports.js";
 import { requireCount, requireText, toMappings, toRequestedSettings } from "./convert.js";
 import {
   absentHoldersOf,
@@ -59,10 +56,10 @@ export async function adoptIndex(
 ): Promise<ResponseOf<"AdoptIndex">> {
   const { view } = leader;
   throwIfRejected(upgradeNeeded(view.state, "adoption", "taking over an index with its documents"));
-  const named = namedIndex(request, view.state);
+  requireText(request.index_name, "index_name");
   const given = await givenFields(request, view.state, deps);
-  await waitForFirstReports(request.node_ids, context, deps);
-  const reportedCopies = deps.leaderQueries.reportedCopies.bind(deps.leaderQueries);
+  const reportedCopies = await awaitReports(request.node_ids, context, deps);
+  const named = namedIndex(request, view.state);
   const requested = {
     ...named,
     newName: request.new_name || named.name,
@@ -146,7 +143,7 @@ function takeoverWarnings({ uuid }: FoundIndex, { nodes }: ClusterState): string
 
 /** `index_name` can also be the UUID of a dangling index. */
 function namedIndex(request: Request, state: ClusterState): Pick<RequestedIndex, "name" | "uuid"> {
-  const name = requireText(request.index_name, "index_name");
+  const name = request.index_name;
   for (const { dangling } of request.index_uuid === "" ? state.nodes.values() : []) {
     const found = dangling.find(({ indexUuid }) => indexUuid === name);
     if (found !== undefined) return { name: found.indexName, uuid: name };
@@ -196,31 +193,6 @@ function mergedSettings(
     ...(hasReplicas(requested) && { numberOfReplicas: given.numberOfReplicas }),
     custom: { ...stored.custom, ...given.custom },
   };
-}
-
-/**
- * Waits briefly until these nodes, or all nodes if the list is empty, have reported their shards.
- * A new leader has not probed the healthy nodes yet, and could otherwise choose an outdated copy.
- *
- * @throws LeadershipEndedError, because the end of a leadership discards all reports.
- */
-async function waitForFirstReports(
-  nodeIds: readonly string[],
-  { deadlineMs, signal }: CallContext,
-  { clock, controlPlane, leaderQueries }: AllocationDeps,
-): Promise<void> {
-  const endMs = Math.min(clock.monotonicMs() + firstReportWaitMs, deadlineMs);
-  const nodes = (): ClusterState["nodes"] => controlPlane.local().state.nodes;
-  const isPending = (nodeId: string): boolean => {
-    const stats = leaderQueries.nodeStats(nodeId);
-    if (stats === undefined || leaderQueries.reportedCopies(nodeId, "") !== undefined) return false;
-    return stats.isReachable || nodes().get(nodeId)?.status === "healthy";
-  };
-  const awaited = nodeIds.length > 0 ? [...new Set(nodeIds)] : nodes().sortedKeys();
-  while (awaited.some(isPending) && clock.monotonicMs() < endMs && !signal.aborted) {
-    await pause(clock, firstReportRetryMs);
-  }
-  if (leaderQueries.view() === undefined) throw new LeadershipEndedError();
 }
 
 interface RequestedIndex {

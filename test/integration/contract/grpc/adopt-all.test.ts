@@ -227,6 +227,8 @@ it.each([
 describe("AdoptIndex on a new leader that lacks the report of n1", () => {
   const unprobed = { isReachable: false, isReady: false } as ReportedNodeStats;
 
+  const ready = { isReachable: true, isReady: true } as ReportedNodeStats;
+
   /** n1 has the newer copy. Calls `meanwhile` when the adoption first checks that node. */
   function prepare(meanwhile: (report: () => void) => void): void {
     const { leaderQueries } = harness.deps;
@@ -237,9 +239,11 @@ describe("AdoptIndex on a new leader that lacks the report of n1", () => {
     hold("n2", [books]);
     const report = (): void => {
       hold("n1", [books], { primaryTerm: 2 });
+      stats.mockReturnValue(ready);
     };
-    vi.spyOn(leaderQueries, "nodeStats")
-      .mockReturnValue(unprobed)
+    const stats = vi
+      .spyOn(leaderQueries, "nodeStats")
+      .mockImplementation((nodeId) => (nodeId === "n1" ? unprobed : ready))
       .mockImplementationOnce(() => {
         setImmediate(() => {
           meanwhile(report);
@@ -259,6 +263,21 @@ describe("AdoptIndex on a new leader that lacks the report of n1", () => {
     });
     const { shards } = await client.ok("AdoptIndex", { index_name: "books", ...request });
     expect(shards).toMatchObject([{ node_id: "n1", is_away: false }]);
+  });
+
+  it("names the silent node before a short deadline", async () => {
+    prepare(() => {
+      const timer = setInterval(() => {
+        harness.clock.advanceSync(firstReportRetryMs);
+      }, 20);
+      onTestFinished(() => {
+        clearInterval(timer);
+      });
+    });
+    const startMs = harness.clock.monotonicMs();
+    const adoption = client.ok("AdoptIndex", { index_name: "books" }, { deadlineMs: 2000 });
+    await expect(adoption).rejects.toThrow("is also on node [n1], which does not answer");
+    expect(harness.clock.monotonicMs() - startMs).toBeLessThan(2000);
   });
 
   it("restarts if the leadership ends during that wait", async () => {

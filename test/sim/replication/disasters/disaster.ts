@@ -9,6 +9,7 @@ import { faultActions, runFault } from "../faults.js";
 import type { Scene } from "../scene.js";
 import { Disks } from "./disks.js";
 import { deleteIndex, mapField, useNewIndex } from "./index-changes.js";
+import { adoptInElection } from "./interrupted-adoption.js";
 import { idsOf, Ledger } from "./ledger.js";
 import {
   eraseMasters,
@@ -39,7 +40,9 @@ type Step = Fault<string>;
 const firstStepNumber = 1000;
 const finalRoundsCountMax = 80;
 
-const steps: Readonly<Record<string, (stage: Stage, step: Step) => Promise<void>>> = {
+type Steps = Readonly<Record<string, (stage: Stage, step: Step) => Promise<void>>>;
+
+const repeatedSteps: Steps = {
   takeBackup,
   restoreBackup,
   restoreBeforeNodes,
@@ -65,6 +68,8 @@ const steps: Readonly<Record<string, (stage: Stage, step: Step) => Promise<void>
   advice: takeAdvice,
 };
 
+const steps: Steps = { ...repeatedSteps, adoptInElection };
+
 const frequentKinds = ["stopNode", "stopNode", "advice", "advice", "trouble"];
 
 export const requiredOfDisasters: readonly string[] = [
@@ -82,6 +87,7 @@ export const requiredOfDisasters: readonly string[] = [
     "shard promote-remaining",
   ].map((command) => `command: ${command}`),
   ...["cluster.adopt", "cluster.adopted", "index.reconcile"].map((kind) => `applied: ${kind}`),
+  "adoption in an election",
   "fault: leader change in a takeover",
   "finding: documents_lost",
   "finding: index_changes_lost",
@@ -95,11 +101,13 @@ export const requiredOfDisasters: readonly string[] = [
 /** Each step begins `lastsMs` after the end of the previous one. */
 export function drawDisaster(seed: number, atMs: number): Step[] {
   const random = streamOf(seed, "disaster");
-  const kinds = [...Object.keys(steps).filter(() => chance(random, 0.6)), ...frequentKinds];
-  return Array.from({ length: wholeBetween(random, 6, 14) }, (_, at) => ({
+  const kinds = [...Object.keys(repeatedSteps).filter(() => chance(random, 0.6)), ...frequentKinds];
+  const repeatedCount = wholeBetween(random, 6, 14);
+  const endsWithAdoption = chance(streamOf(seed, "last step"), 0.2);
+  return Array.from({ length: repeatedCount + Number(endsWithAdoption) }, (_, at) => ({
     no: firstStepNumber + at,
     atMs,
-    kind: pick(random, kinds),
+    kind: at < repeatedCount ? pick(random, kinds) : "adoptInElection",
     who: random.below(2 ** 30),
     amount: between(random, 0, 1),
     lastsMs: between(random, 10, pick(random, [1000, 20_000])),

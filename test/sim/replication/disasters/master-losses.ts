@@ -78,7 +78,7 @@ export async function restoreBeforeNewestNode(stage: Stage): Promise<void> {
   if (chance(random, 0.4)) await restoreBackup(stage);
 }
 
-async function restore(stage: Stage, saved: ClusterState): Promise<void> {
+export async function restore(stage: Stage, saved: ClusterState): Promise<void> {
   const { scene, disks, random } = stage;
   const { cluster, nodes } = scene;
   const model = assertDefined(stage.backups[0]?.nodes.sortedValues()[0], "a node had registered");
@@ -157,7 +157,7 @@ async function replaceMasters(stage: Stage): Promise<void> {
   plane.setLeading(true);
   await scene.wait(20_000);
   const fields = newestFields(stage);
-  if (chance(random, 0.5)) interruptLeader(stage);
+  if (chance(random, 0.5)) interruptLeader(stage, random.below(16 * scene.config.delayMsMax));
   for (let attempt = 0; attempt < 6; attempt += 1) {
     const { exit, output } = await admin(stage, "index adopt --all");
     const isUncertain = exit !== 0 && output.includes("--accept-data-loss");
@@ -198,9 +198,8 @@ function checkPrimaries({ scene, disks, ledger }: Stage, lost: ClusterState): vo
   scene.findings.expect(lacking.length === 0, "adoption", () => `it lacks ${idsOf(lacking)}`);
 }
 
-function interruptLeader({ scene, random }: Stage): void {
+export function interruptLeader({ scene }: Stage, delayMs: number): void {
   const { plane } = scene.cluster;
-  const delayMs = random.below(16 * scene.config.delayMsMax);
   runFault(scene, "leader change in a takeover", async () => {
     await scene.wait(delayMs);
     plane.setLeading(false);
