@@ -7,6 +7,7 @@ export const limits = {
   /** In UTF-8. Data nodes use index names as directory names. */
   indexNameBytesMax: 255,
   indicesCountMax: 100_000,
+  /** Equals the range of `number_of_shards` in master/state/opensearch/index-settings.ts. */
   shardsPerIndexCountMax: 1_024,
   replicasPerShardCountMax: 32,
   /** Includes unassigned copies. */
