@@ -240,8 +240,8 @@ export const heartbeatsForwardedMax = 256;
 export const heartbeatForwardMs = 2_000;
 
 /**
- * Maximum time to wait for a data node's first list of its shards, before an index is created from
- * these shards (adopted).
+ * Maximum time for which an adoption waits until the data nodes have reported their shards, and the
+ * state lists the dangling ones.
  */
 export const firstReportWaitMs = 3_000;
 export const firstReportRetryMs = 100;

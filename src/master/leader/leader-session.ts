@@ -180,6 +180,7 @@ export class LeaderSession {
     return {
       isReachable: tracker.liveness.reachable,
       isReady: tracker.ready,
+      ...(!tracker.danglingListed && { awaitsDanglingList: true }),
       lastSeenMs: tracker.lastSeenWallMs,
       silentMs: nowMs - Math.max(tracker.liveness.heardAtMs, tracker.liveness.gaps.sinceMs),
       ...timeouts,

@@ -25,8 +25,8 @@ const bugs: readonly Bug[] = [
     name: "adoption-waits-for-no-dangling-list",
     needs: "adoptInElection",
     file: "master/api/operations/awaited-reports.ts",
-    find: "return !stats.isReady;",
-    replace: 'return leaderQueries.reportedCopies(nodeId, "") === undefined;',
+    find: "stats.awaitsDanglingList === true",
+    replace: "false",
     foundBy: "silent node",
   },
   {

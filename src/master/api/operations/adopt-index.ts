@@ -58,7 +58,8 @@ export async function adoptIndex(
   throwIfRejected(upgradeNeeded(view.state, "adoption", "taking over an index with its documents"));
   requireText(request.index_name, "index_name");
   const given = await givenFields(request, view.state, deps);
-  const reportedCopies = await awaitReports(request.node_ids, context, deps);
+  await awaitReports(request.node_ids, context, deps);
+  const reportedCopies = deps.leaderQueries.reportedCopies.bind(deps.leaderQueries);
   const named = namedIndex(request, view.state);
   const requested = {
     ...named,

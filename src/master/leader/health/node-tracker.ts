@@ -119,6 +119,8 @@ export class NodeTracker {
    * neither lists as copies nor marks for deletion (see keep-or-delete.ts).
    */
   danglingSettled = false;
+  /** True if `danglingSettled` has been true since the node's first report after its return. */
+  danglingListed = false;
   danglingProposed = false;
   verdictProposed = false;
 
@@ -301,6 +303,7 @@ export class NodeTracker {
     this.unconverted = [];
     this.marks.clear();
     this.danglingSettled = false;
+    this.danglingListed = false;
     this.recovering.clear();
     this.#openingSinceMs.clear();
     this.requestReport(nowMs);

@@ -275,6 +275,7 @@ export class ShardRequestDriver {
     const dangling = normalized(tracker.marks.dangling);
     if (isSameList(dangling, context.node.dangling)) {
       tracker.danglingSettled = true;
+      tracker.danglingListed = true;
       return;
     }
     tracker.danglingProposed = true;

@@ -140,6 +140,8 @@ export interface ReportedNodeStats {
   readonly isReachable: boolean;
   /** True if the node has reported its shards and may get copies. */
   readonly isReady: boolean;
+  /** True until the state lists the dangling shards of the node's first report. */
+  readonly awaitsDanglingList?: boolean;
   /**
    * Wall-clock time of the last heartbeat or response, or undefined if this leader has received
    * none.

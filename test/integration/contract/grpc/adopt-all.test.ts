@@ -227,8 +227,6 @@ it.each([
 describe("AdoptIndex on a new leader that lacks the report of n1", () => {
   const unprobed = { isReachable: false, isReady: false } as ReportedNodeStats;
 
-  const ready = { isReachable: true, isReady: true } as ReportedNodeStats;
-
   /** n1 has the newer copy. Calls `meanwhile` when the adoption first checks that node. */
   function prepare(meanwhile: (report: () => void) => void): void {
     const { leaderQueries } = harness.deps;
@@ -239,11 +237,9 @@ describe("AdoptIndex on a new leader that lacks the report of n1", () => {
     hold("n2", [books]);
     const report = (): void => {
       hold("n1", [books], { primaryTerm: 2 });
-      stats.mockReturnValue(ready);
     };
-    const stats = vi
-      .spyOn(leaderQueries, "nodeStats")
-      .mockImplementation((nodeId) => (nodeId === "n1" ? unprobed : ready))
+    vi.spyOn(leaderQueries, "nodeStats")
+      .mockImplementation((nodeId) => (nodeId === "n1" ? unprobed : undefined))
       .mockImplementationOnce(() => {
         setImmediate(() => {
           meanwhile(report);

@@ -10,7 +10,7 @@ import { returnNodes } from "./node-losses.js";
 import { admin, settle, type Stage } from "./stage.js";
 
 const name = "late";
-/** The reports of the nodes reach a new leader at clearly different times. */
+/** Maximum delay of a message, so that the reports of the nodes arrive at different times. */
 const delayMsMax = 100;
 const commitMs = 150;
 const blamesNode = /does not answer|no data node (that responds|reports)|stopped responding/;
@@ -69,7 +69,7 @@ async function adopt(stage: Stage): Promise<string> {
   return output;
 }
 
-/** Even `--accept-data-loss` excuses no loss, because the newest copy is on a running node. */
+/** No write may be lost, even with `--accept-data-loss`, because all nodes run. */
 function checkPrimary({ scene, disks, ledger }: Stage, uuid: string): void {
   const shard = scene.state.indices.get(name)?.shards[0];
   if (shard === undefined) return;
