@@ -1,9 +1,15 @@
 /**
  * Resolves an index expression: a list of indices, aliases, data streams, patterns with `*`,
  * `_all`, and exclusions that begin with `-`. Masters and data nodes use it.
+ *
+ * Invariant: an index that only filtered aliases select has their filters. So one pass decides both
+ * which indices a request gets, and with which filter.
  */
+import { assertDefined } from "../base/assert.js";
 import { MasterError } from "../base/errors.js";
 import { globOf } from "../base/glob.js";
+import type { Steps } from "../base/steps.js";
+import { type Match, Selection } from "./index-selection.js";
 import { indexPatternsMax } from "./limits.js";
 import { invalidRequest, RestError } from "./errors.js";
 import { flagOf, type Query } from "./parameters.js";
@@ -24,6 +30,22 @@ export interface IndexCatalog {
   aliasNames(): Iterable<string>;
   indexNamesOf(alias: string): readonly string[];
   isHiddenAlias(alias: string): boolean;
+  /** Returns a query as JSON, or an empty text if the alias shows the whole index. */
+  filterOf(alias: string, indexName: string): string;
+}
+
+export type IndexFilter<Filter = string> =
+  | { readonly is: "none" }
+  /** A document must match one of the queries. */
+  | { readonly is: "any"; readonly queries: readonly [Filter, ...Filter[]] };
+
+export const noFilter = { is: "none" } as const;
+
+export interface SelectedIndex {
+  readonly name: string;
+  readonly filter: IndexFilter;
+  /** The aliases that select the index. Empty if its own name or its data stream selects it. */
+  readonly aliases: readonly string[];
 }
 
 export const selectionParameters: readonly string[] = [
@@ -44,6 +66,8 @@ interface SelectionRules {
   readonly catalog: IndexCatalog;
   /** Kinds of indices that patterns match, from `expand_wildcards`. */
   readonly kinds: Kinds;
+  /** If false, a pattern is a missing name. */
+  readonly expands: boolean;
   readonly skipsMissing: boolean;
   readonly allowsNone: boolean;
   /** If false, naming an alias is an error, and patterns do not match aliases. */
@@ -58,46 +82,52 @@ interface SelectionScope extends Pick<SelectionRules, "catalog" | "hasAliases"> 
 }
 
 /**
- * Returns the sorted names of the selected indices, and yields so that other work can run. Follows
- * OpenSearch, which first replaces patterns by names, and then aliases by their indices.
+ * Returns the selected indices, sorted by name, and yields so that other work can run.
  *
  * @throws MasterError or RestError
  */
-export function* selectNames(
+export function* resolveExpression(
   expression: string,
   query: Query,
   { catalog, hasAliases, hasStreams = hasAliases }: SelectionScope,
-): Generator<undefined, readonly string[]> {
+): Steps<readonly SelectedIndex[]> {
   const kinds = expandWildcardsOf(query);
   const skipsMissing = flagOf(query, "ignore_unavailable");
   const allowsNone = query["allow_no_indices"] !== "false";
-  const rules = { catalog, kinds, skipsMissing, allowsNone, hasAliases, hasStreams };
+  const expands = kinds.has("open") || kinds.has("closed");
+  const rules = { catalog, kinds, expands, skipsMissing, allowsNone, hasAliases, hasStreams };
   const parts = partsOf(expression);
   yield;
-  const expandsPatterns = kinds.has("open") || kinds.has("closed");
-  const names = expandsPatterns ? yield* expandPatterns(parts, rules) : parts;
-  // `expandPatterns`, if it ran, has rejected missing names unless `ignore_unavailable` is true. As
-  // in OpenSearch, the remaining ones are skipped if `allow_no_indices` is true (for an expression
-  // with one part) or if `ignore_unavailable` is true (for several parts).
-  const isMissingAllowed = parts.length === 1 ? allowsNone : skipsMissing;
-  const selected = new Set<string>();
-  for (const name of names) {
-    if (catalog.indices.has(name)) selected.add(name);
-    else if (exists(name, rules)) {
-      for (const member of catalog.indexNamesOf(name)) selected.add(member);
-    } else if (!isMissingAllowed) {
-      throw missingOrAliasError(name, catalog, "index_expression");
-    }
+  const selection = yield* selectionOf(parts, rules);
+  const selected: SelectedIndex[] = [];
+  for (const name of selection.sortedNames()) {
+    const aliases = selection.aliasesOf(name);
+    selected.push({ name, aliases, filter: filterOf(name, aliases, catalog) });
     yield;
   }
-  if (selected.size === 0 && !allowsNone) throw nothingSelected(parts, "index_expression");
-  return [...selected].sort();
+  return selected;
+}
+
+/** For requests about whole indices, such as their settings. @throws MasterError or RestError */
+export function* selectNames(
+  expression: string,
+  query: Query,
+  scope: SelectionScope,
+): Steps<readonly string[]> {
+  return (yield* resolveExpression(expression, query, scope)).map(({ name }) => name);
+}
+
+function filterOf(name: string, aliases: readonly string[], catalog: IndexCatalog): IndexFilter {
+  if (aliases.length === 0) return noFilter;
+  const texts = aliases.map((alias) => catalog.filterOf(alias, name));
+  if (texts.includes("")) return noFilter;
+  return { is: "any", queries: [assertDefined(texts[0], "an alias exists"), ...texts.slice(1)] };
 }
 
 /** Ignores commas at the end of the list. @throws RestError if the list is empty */
 function partsOf(expression: string): readonly string[] {
   const list = expression.replace(/(?<!,),+$/, "");
-  if (list === "") throw invalidRequest("index / indices is missing");
+  if (list === "") throw missingIndexName();
   const parts = list.split(",");
   const patterns = list.includes("*") ? parts.filter((part) => part.includes("*")) : [];
   if (patterns.length <= indexPatternsMax) return parts;
@@ -105,47 +135,64 @@ function partsOf(expression: string): readonly string[] {
   throw new MasterError("invalid_argument", text);
 }
 
-/**
- * Replaces patterns by the names of indices. A part that begins with `-` removes its matches from
- * the result, but only if an earlier part was a pattern.
- */
-function* expandPatterns(
-  parts: readonly string[],
-  rules: SelectionRules,
-): Generator<undefined, Iterable<string>> {
-  if (parts.length === 1 && ["_all", "*"].includes(parts.join())) {
-    return (yield* matchesOf("*", { ...rules, hasAliases: false })) ?? [];
-  }
-  const selected = new Set<string>();
-  let isAfterPattern = false;
-  for (const part of parts) {
-    if (part === "") throw noSuchIndex(part);
-    if (part.startsWith("_")) throw startsWithUnderscore(part);
-    const isExcluded: boolean = isAfterPattern && part.startsWith("-") && !exists(part, rules);
-    const name: string = isExcluded ? part.slice(1) : part;
-    for (const one of yield* namesOf(name, rules)) {
-      if (isExcluded) selected.delete(one);
-      else selected.add(one);
-    }
-    isAfterPattern ||= name.includes("*");
-    yield;
-  }
-  if (selected.size === 0 && !rules.allowsNone) throw nothingSelected(parts, "index_or_alias");
-  return selected;
+/** The errors and their order are those of OpenSearch, which expands patterns in a first pass. */
+function* selectionOf(parts: readonly string[], rules: SelectionRules): Steps<Selection> {
+  const { catalog, expands, skipsMissing, allowsNone } = rules;
+  const selection = new Selection();
+  const isAll = expands && parts.length === 1 && ["_all", "*"].includes(parts.join());
+  if (isAll) selection.add((yield* matchesOf("*", { ...rules, hasAliases: false })) ?? []);
+  const missing = isAll ? [] : yield* applyParts(selection, parts, rules);
+  const isMissingAllowed = parts.length === 1 ? allowsNone : skipsMissing;
+  if (missing[0] !== undefined && !isMissingAllowed)
+    throw missingOrAliasError(missing[0], catalog, "index_expression");
+  if (!selection.isEmpty || allowsNone) return selection;
+  const isFirstPass = expands && !isAll && missing.length === 0;
+  throw nothingSelected(parts, isFirstPass ? "index_or_alias" : "index_expression");
 }
 
-function* namesOf(name: string, rules: SelectionRules): Generator<undefined, readonly string[]> {
-  if (name.includes("*")) {
+/** Returns the missing names that the options have let pass so far. */
+function* applyParts(
+  selection: Selection,
+  parts: readonly string[],
+  rules: SelectionRules,
+): Steps<string[]> {
+  const missing: string[] = [];
+  let canExclude = false;
+  for (const part of parts) {
+    const isExcluded: boolean = canExclude && part.startsWith("-") && !exists(part, rules);
+    const name: string = isExcluded ? part.slice(1) : part;
+    if (name === "" && (isExcluded || rules.expands)) throw noSuchIndex(part);
+    if (rules.expands && part.startsWith("_")) throw startsWithUnderscore(part);
+    const matches = yield* matchesOfPart(name, rules);
+    if (isExcluded) selection.remove(matches ?? []);
+    else if (matches === undefined) missing.push(name);
+    else selection.add(matches);
+    // Before a pattern, an exclusion is a missing name. `ignore_unavailable` must not skip it.
+    canExclude ||= rules.skipsMissing || isPattern(name, rules);
+    yield;
+  }
+  return missing;
+}
+
+function isPattern(name: string, { expands }: SelectionRules): boolean {
+  return expands && name.includes("*");
+}
+
+/** Returns undefined for a missing name. */
+function* matchesOfPart(name: string, rules: SelectionRules): Steps<Match[] | undefined> {
+  if (isPattern(name, rules)) {
     const matches = yield* matchesOf(name, rules);
     if (matches === undefined && !rules.allowsNone) throw noSuchIndex(name);
     return matches ?? [];
   }
-  if (!rules.skipsMissing && !exists(name, rules)) {
-    throw missingOrAliasError(name, rules.catalog, "index_or_alias");
+  const { catalog } = rules;
+  if (catalog.indices.has(name)) return [{ index: name }];
+  if (exists(name, rules)) {
+    const alias = isStream(name, catalog) ? undefined : { name, isSpelledOut: true };
+    return catalog.indexNamesOf(name).map((index) => ({ index, alias }));
   }
-  // A stream becomes its indices here, so that an exclusion can name either.
-  const { catalog, hasStreams } = rules;
-  return hasStreams && isStream(name, catalog) ? catalog.indexNamesOf(name) : [name];
+  if (rules.skipsMissing || !rules.expands) return undefined;
+  throw missingOrAliasError(name, catalog, "index_or_alias");
 }
 
 function exists(name: string, { catalog, hasAliases, hasStreams }: SelectionRules): boolean {
@@ -163,33 +210,41 @@ function isStream(name: string, catalog: IndexCatalog): boolean {
 function* matchesOf(
   pattern: string,
   { catalog, kinds, hasAliases, hasStreams }: SelectionRules,
-): Generator<undefined, readonly string[] | undefined> {
+): Steps<Match[] | undefined> {
   const matches = globOf(pattern);
   const isVisible = isVisibleTo(pattern, kinds);
-  const selected: string[] = [];
+  const selected: Match[] = [];
   let hasMatch = false;
   for (const [name, index] of catalog.indices.entries()) {
     const matchesStream = hasStreams && index.stream !== undefined && matches(index.stream.name);
     if (matchesStream || matches(name)) {
       hasMatch = true;
       const isShown = matchesStream || isVisible(name, isHidden(index));
-      if (kinds.has(index.state) && isShown) selected.push(name);
+      if (kinds.has(index.state) && isShown) selected.push({ index: name });
     }
     yield;
   }
   for (const alias of hasAliases ? catalog.aliasNames() : []) {
     if (matches(alias) && !isStream(alias, catalog)) {
       hasMatch = true;
-      const names = isVisible(alias, catalog.isHiddenAlias(alias))
-        ? catalog.indexNamesOf(alias)
-        : [];
-      selected.push(
-        ...names.filter((name) => kinds.has(catalog.indices.get(name)?.state ?? "none")),
-      );
+      if (isVisible(alias, catalog.isHiddenAlias(alias)))
+        selected.push(...membersOf(alias, catalog, kinds));
     }
     yield;
   }
   return hasMatch ? selected : undefined;
+}
+
+function membersOf(name: string, catalog: IndexCatalog, allowed: Kinds): Match[] {
+  const alias = { name, isSpelledOut: false };
+  return catalog
+    .indexNamesOf(name)
+    .filter((index) => allowed.has(catalog.indices.get(index)?.state ?? "none"))
+    .map((index) => ({ index, alias }));
+}
+
+export function missingIndexName(): RestError {
+  return invalidRequest("index / indices is missing");
 }
 
 export function noSuchIndex(

@@ -3,6 +3,8 @@
  * to indices, are cached for each state object. {@link carryTotals} derives them from the previous
  * state, so that a log entry needs no scan of all shards.
  */
+import { assertDefined } from "../../common/base/assert.js";
+import { ownValue } from "../../common/base/own-value.js";
 import { PersistentMap } from "../../common/base/persistent-map.js";
 import { type Bookkeeping, type Change, isBookkeeping } from "./changes.js";
 import {
@@ -301,4 +303,10 @@ function publicTotals(totals: Totals): ShardTotals {
 
 export function whyUnassigned({ noPlace, detail }: UnassignedCopy): string {
   return noPlace === true ? "allocation rules exclude all data nodes; see shard explain" : detail;
+}
+
+/** Returns a query as JSON, or an empty text if the alias shows the whole index. */
+export function aliasFilterOf(state: ClusterState, alias: string, indexName: string): string {
+  const aliases = state.indices.get(indexName)?.aliases ?? {};
+  return assertDefined(ownValue(aliases, alias), "the index has the alias");
 }

@@ -1,12 +1,13 @@
 /**
  * `npm run compare -- opensearch`: sends the requests in `requests/` to a real OpenSearch and to a
  * master, and prints where the responses differ. `npm run compare -- stories`: see stories.ts.
- * `npm run compare -- documents`: see documents/comparison.ts.
+ * `npm run compare -- documents` and `names`: see comparison.ts in these folders.
  */
 import { parseArgs } from "node:util";
 
 import { differencesAt, startComparedCluster } from "./compared-cluster.js";
 import { compareDocuments } from "./documents/comparison.js";
+import { compareNames } from "./names/comparison.js";
 import { record, recordedResponses, withoutDates, type Recorded } from "./recording.js";
 import { requestsOf, send, titleOf, topics } from "./requests.js";
 import { problemOfCopy, runStories } from "./stories.js";
@@ -21,6 +22,9 @@ topics: ${topics().join(" ")}
 usage: OPENSEARCH=URL npm run compare -- documents [--record] [SEED...]
   Compares the documents, hits and errors of quidditch-node with those of OpenSearch 2.19. Each SEED
   adds a random sequence of calls to those of the tests. The cluster must have no indices.
+
+usage: OPENSEARCH=URL npm run compare -- names SEED...
+  Compares the documents that random index expressions select. The cluster must have no indices.
 
 usage: npm run compare -- stories FOLDER
   Runs the test stories of OpenSearch's API specification whose paths masters serve, and exits with
@@ -37,15 +41,14 @@ const [peer, ...chosen] = positionals;
 const realUrl = globalThis.process.env["OPENSEARCH"]?.split(",", 1)[0];
 const unknown = chosen.filter((topic) => !topics().includes(topic));
 const [folder] = chosen;
+const areSeeds = chosen.every((one) => /^\d+$/.test(one));
 if (values.help) {
   console.log(usage);
 } else if (peer === "stories" && folder !== undefined && chosen.length === 1) {
   process.exitCode = await checkStories(folder);
-} else if (
-  peer === "documents" &&
-  realUrl !== undefined &&
-  chosen.every((one) => /^\d+$/.test(one))
-) {
+} else if (peer === "names" && realUrl !== undefined && areSeeds && chosen.length > 0) {
+  process.exitCode = (await compareNames(realUrl, chosen.map(Number), console.log)) === 0 ? 0 : 1;
+} else if (peer === "documents" && realUrl !== undefined && areSeeds) {
   const different = await compareDocuments(realUrl, chosen.map(Number), values.record, console.log);
   process.exitCode = different === 0 ? 0 : 1;
 } else if (

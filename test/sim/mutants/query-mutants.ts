@@ -43,6 +43,13 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     foundBy: "linearizability",
   },
   {
+    name: "excluded-alias-removes-the-filter",
+    file: "common/rest/index-selection.ts",
+    find: "reasons.aliases.delete(excluded.name);",
+    replace: "reasons.isDirect = true;",
+    foundBy: "selection",
+  },
+  {
     name: "change-ignores-unknown-outcomes",
     file: "node/server/changes/change-progress.ts",
     find: "if (isConflict && this.#skipsConflicts)",

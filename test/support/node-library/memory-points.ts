@@ -25,22 +25,23 @@ export function memoryPointsOf(
 }
 
 /**
- * A request with aggregations gets the real search. In other requests, the query is absent or a
- * list of IDs, and each hit has its text as the source.
+ * A request with aggregations gets the real search. In other requests, the query and each
+ * filter are lists of IDs, and each hit has its text as the source.
  */
 export function searchDocuments(
   documents: readonly StoredDocument[],
   bytes: Uint8Array,
 ): Uint8Array {
   const request = decodeRequest(bytes);
-  const { query, size, afterSequence = -1 } = request;
+  const { query, filters, size, afterSequence = -1 } = request;
   const state = documents.map(({ body, ...document }): Hit => {
     return { ...document, score: 1, sort: [], source: body && Buffer.from(body).toString() };
   });
   if (request.aggregations !== undefined) return encodeResult(searchState(state, request), request);
-  const matches = state.filter(
-    ({ id, source }) => source !== undefined && (!Array.isArray(query) || query.includes(id)),
-  );
+  const matches = state.filter(({ id, source }) => {
+    const hasId = (list: unknown): boolean => !Array.isArray(list) || list.includes(id);
+    return source !== undefined && hasId(query) && (filters?.some(hasId) ?? true);
+  });
   const hits = matches.filter(({ sequence }) => sequence > afterSequence).slice(0, size);
   return encodeResult({ kind: "hits", total: matches.length, hits, order: [] }, request);
 }

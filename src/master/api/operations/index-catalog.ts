@@ -4,7 +4,7 @@ import { type Steps, withConvertedErrors } from "../../../common/base/steps.js";
 import { RestError } from "../../../common/rest/errors.js";
 import type { IndexCatalog } from "../../../common/rest/index-expressions.js";
 import { optionsOf } from "../../state/commands/aliases.js";
-import { aliasNames, indexNamesOfAlias } from "../../state/health.js";
+import { aliasFilterOf, aliasNames, indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState } from "../../../common/model/model.js";
 
 export function catalogOf(state: ClusterState): IndexCatalog {
@@ -13,6 +13,7 @@ export function catalogOf(state: ClusterState): IndexCatalog {
     aliasNames: () => aliasNames(state),
     indexNamesOf: (alias) => indexNamesOfAlias(state, alias),
     isHiddenAlias: (alias) => isHiddenAlias(alias, state),
+    filterOf: (alias, name) => aliasFilterOf(state, alias, name),
   };
 }
 

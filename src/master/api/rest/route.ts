@@ -24,6 +24,7 @@ import type { RestStats } from "./stats.js";
 import { filtered } from "../../../common/rest/filter-path.js";
 import { withReadable } from "./human.js";
 import type { ConnectionCounts } from "../../../common/rest/connections.js";
+import { missingIndexName } from "../../../common/rest/index-expressions.js";
 import { lazyIfLarge } from "../../../common/rest/lazy-json.js";
 import type { LongResponses, ResponseText } from "./long-responses.js";
 import { durationMsOf, flagOf, queryOf, type Query } from "../../../common/rest/parameters.js";
@@ -108,6 +109,8 @@ export interface RouteRequest {
   readonly body: unknown;
   /** Returns the path or query parameter with this name. Empty if the request has neither. */
   readonly part: (name: string) => string;
+  /** True if the request has this path or query parameter, even an empty one. */
+  readonly hasPart: (name: string) => boolean;
   readonly context: CallContext;
   /** Pauses long work, so that it does not block the event loop. */
   readonly slicer: Slicer;
@@ -164,6 +167,7 @@ export function apiRoute({
         format,
         context: contextOf(request, reply, query, { clock: deps.clock, slicer }),
         part: (name) => parts[name] ?? query[name] ?? "",
+        hasPart: (name) => (parts[name] ?? query[name]) !== undefined,
         body: received.body,
         slicer,
         writeAuditLine: () => request.writeAuditLine?.(),
@@ -252,6 +256,8 @@ export function changeRoute({
     respond: (deps) => async (request) => {
       // `timeout` is only validated: it does not limit the wait for the change to be committed.
       durationMsOf(request.query, "timeout");
+      // An unset variable in a script must not turn a change of one index into one of all.
+      if (request.hasPart("index") && request.part("index") === "") throw missingIndexName();
       const warnings: string[] = [];
       const warn = (texts: readonly string[]): void => {
         warnings.push(...texts);

@@ -1,7 +1,7 @@
 /** Resolves the index expressions of snapshots, restores and policies with the same rules. */
 import type { Steps } from "../../../common/base/steps.js";
 import { type IndexCatalog, selectNames } from "../../../common/rest/index-expressions.js";
-import { aliasNames, indexNamesOfAlias } from "../../state/health.js";
+import { aliasFilterOf, aliasNames, indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState } from "../../../common/model/model.js";
 import type { PolicySpec } from "../../../common/model/snapshot-policy.js";
 
@@ -11,6 +11,7 @@ export function snapshotCandidates(state: ClusterState): IndexCatalog {
     aliasNames: () => aliasNames(state),
     indexNamesOf: (alias) => indexNamesOfAlias(state, alias),
     isHiddenAlias: () => false,
+    filterOf: (alias, name) => aliasFilterOf(state, alias, name),
   };
 }
 

@@ -1,4 +1,5 @@
 /** The part of the cluster state that a data node needs, built from the changes of a watch. */
+import { assertDefined } from "../../../common/base/assert.js";
 import { hostPortText } from "../../../common/base/host-port.js";
 import type { AliasOptions__Output as AliasOptions } from "../../../common/generated/quidditch/master/AliasOptions.js";
 import type { ClusterStateChange__Output as Change } from "../../../common/generated/quidditch/master/ClusterStateChange.js";
@@ -112,6 +113,11 @@ export class ClusterView implements Routing {
   isHiddenAlias(alias: string): boolean {
     const [name = ""] = this.#aliases.get(alias) ?? [];
     return this.#indices.get(name)?.aliases.get(alias)?.is_hidden === true;
+  }
+
+  filterOf(alias: string, indexName: string): string {
+    const options = this.#indices.get(indexName)?.aliases.get(alias);
+    return assertDefined(options, "the index has the alias").filter;
   }
 
   activeNodeIds(indexName: string, shard: number): readonly string[] {

@@ -148,6 +148,7 @@ function findHits(search: Search, request: ShardRequest): Extract<ShardResult, {
     kind: "hits",
     total: Math.min(isAll ? documentsCount : count, totalMax),
     hits: hitsOf(top.best, request, { mapping, keys, scoreAt, score, detailsOf }),
+    ...(documentsCount === 0 && { isEmpty: true }),
     ...(size + keys.length > 0 && { order: keys.map((key) => orderOf(key, shard)) }),
   };
 }

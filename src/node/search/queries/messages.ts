@@ -29,7 +29,7 @@ export interface ShardRequest {
   readonly timeoutMs?: number | undefined;
   /** The value of the sort key `_index`. */
   readonly indexName?: string;
-  /** Queries of aliases. If there are any, a document must also match one of them. */
+  /** Queries of aliases, one of which a document must match. Older nodes send [] for none. */
   readonly filters?: readonly unknown[];
 
   // Format 1 ignores the members from here on.
@@ -115,6 +115,8 @@ export type ShardResult =
       readonly order?: readonly SortOrder[];
       /** The JSON of the aggregations. */
       readonly summaries?: string;
+      /** True if the shard has no documents. Releases before 0.8 omit it. */
+      readonly isEmpty?: true;
     }
   /** The request is invalid, or it took too long. Then the type is `timeout_exception`. */
   | { readonly kind: "rejected"; readonly type: string; readonly reason: string };

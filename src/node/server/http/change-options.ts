@@ -62,6 +62,8 @@ export interface ParsedChange extends ChangeOptions {
 
 export function byQueryOptionsOf(kind: "delete" | "update", request: RouteRequest): ParsedChange {
   const { query, index: expression } = request;
+  if (expression === "")
+    throw invalidRequest("the index name in the path is empty; name an index, or [_all]");
   const body = requestOf(request.body);
   requireKeys(body, ["query", "sort", ...commonKeys]);
   wordOf("search_type", query["search_type"], ["query_then_fetch"]);

@@ -65,7 +65,7 @@ async function indicesOf(request: RouteRequest, deps: RouteDeps): Promise<Search
   request.hold(parsedBytesOf(request.body));
   const body = requestOf(request.body);
   requireKeys(body, ["index_filter"]);
-  const all = await deps.names.forSearch(request.index, request.query);
+  const all = await deps.names.forSearch(request.index || "_all", request.query);
   const { index_filter: query } = body;
   if (query === undefined) return all;
   const matching: SearchedIndex[] = [];

@@ -90,7 +90,7 @@ async function deleteScrolls(request: RouteRequest, deps: RouteDeps): Promise<Ro
 async function createPoint(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const keepAliveMs = keepAliveMsOf("keep_alive", request.query["keep_alive"], deps);
   if (keepAliveMs === undefined) throw invalidRequest("keep alive not specified; set [keep_alive]");
-  const indices = await deps.names.forSearch(request.index, request.query);
+  const indices = await deps.names.forSearch(request.index || "_all", request.query);
   const shards = await openPoints(deps, indices, { owner: ownerOf(request), keepAliveMs });
   const content = { creation_time: Date.now(), keep_alive: keepAliveMs };
   const note = { kind: "point in time", version: 1, shards, content } as const;

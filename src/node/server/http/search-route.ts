@@ -123,7 +123,7 @@ export async function indicesOf(
 ): Promise<SearchedIndex[]> {
   // Parsing a large query and encoding it for the shards must not add up to one pause.
   if (body.length > largeTextLength) await largeTurn();
-  const indices = await names.forSearch(index, query).catch(itemError);
+  const indices = await names.forSearch(index || "_all", query).catch(itemError);
   if (!(indices instanceof RestError) && indices.length > 0) return indices;
   requireSyntax(shardRequest);
   if (indices instanceof RestError) throw indices;
@@ -135,12 +135,15 @@ export function requireSyntax(request: ShardRequest): void {
   if (error !== undefined) throw new RestError(400, error.type, error.message);
 }
 
-/** @throws RestError unless some shard has a result, and the client accepts a partial one. */
+/**
+ * @throws RestError unless some shard has a result, and the client accepts a partial one. A query
+ * that is invalid for all indices with documents has no result.
+ */
 export function requireResults(found: Found, request: ShardRequest, query: Query): void {
   if (found.failures.length === 0) return;
   // OpenSearch finds errors in the syntax before it sends a search to the shards.
   requireSyntax(request);
   const name = "allow_partial_search_results";
-  if (found.failures.length === found.shardsCount || switchOf(name, query[name]) === false)
-    throw searchFailed(found);
+  const hasFailed = found.failures.length === found.shardsCount || found.isRejected === true;
+  if (hasFailed || switchOf(name, query[name]) === false) throw searchFailed(found);
 }

@@ -4,7 +4,7 @@ import { text as readText } from "node:stream/consumers";
 import { MasterError } from "../../../common/base/errors.js";
 import { forEachLimited } from "../../../common/host/for-each-limited.js";
 import { textOf } from "../../library/call-error.js";
-import { selectionParameters } from "../../../common/rest/index-expressions.js";
+import { noFilter, selectionParameters } from "../../../common/rest/index-expressions.js";
 import { isAllowed } from "../../../common/security/access/callers.js";
 import { searchedStreamsCountMax } from "../limits.js";
 import { searchShards, shardsOf } from "../requests/searches.js";
@@ -73,7 +73,7 @@ function newestOf(name: string, { signal }: RouteRequest, deps: RouteDeps): Prom
   if (field === undefined) return Promise.resolve({ timeMs: 0, failedShardsCount: 0 });
   const body = { size: 0, aggs: { newest: { max: { field } } } };
   const options = withAggregationLimits(searchOptionsOf({ body, query: {} }), deps);
-  const shards = shardsOf(indices.map((index) => ({ index, filters: [] })));
+  const shards = shardsOf(indices.map((index) => ({ index, filter: noFilter })));
   return budget.holding(async (hold) => {
     const found = await searchShards(deps, shards, options.shardRequest, { hold, signal });
     const text = (await aggregationsTextOf(found, options, hold, deps)) ?? "{}";

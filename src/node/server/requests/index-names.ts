@@ -3,14 +3,14 @@ import { resolveNames } from "../../../common/rest/dated-names.js";
 import { illegalArgument, RestError } from "../../../common/rest/errors.js";
 import {
   expandWildcardsOf,
-  isHidden,
-  isVisibleTo,
+  type IndexFilter,
   noSuchIndex,
-  selectNames,
+  resolveExpression,
+  type SelectedIndex,
 } from "../../../common/rest/index-expressions.js";
 import { flagOf, type Query } from "../../../common/rest/parameters.js";
+import { assertDefined } from "../../../common/base/assert.js";
 import { MasterError } from "../../../common/base/errors.js";
-import { parseJson } from "../../../common/base/exact-number.js";
 import { globOf } from "../../../common/base/glob.js";
 import { runToEnd } from "../../../common/base/steps.js";
 import type { AssembledNode } from "../../library/assembly.js";
@@ -20,9 +20,10 @@ import { closedIndex, unsupported } from "./errors.js";
 
 export interface SearchedIndex {
   readonly index: IndexView;
-  /** A document must match one of these queries. Empty if the index is not filtered. */
-  readonly filters: readonly unknown[];
+  readonly filter: IndexFilter;
 }
+
+type ResolvedIndex = SelectedIndex & SearchedIndex;
 
 /** Creates an index or a data stream, as the client. @throws RestError or MasterError */
 export type CreateIndex = (name: string, waitMs?: number) => Promise<void>;
@@ -116,37 +117,42 @@ export class IndexNames {
     return isReplaced();
   }
 
-  /** `query` has `ignore_unavailable`, `allow_no_indices` and `expand_wildcards`. */
-  async forSearch(given: string, query: Query): Promise<SearchedIndex[]> {
-    const expression = withoutDateMath(given) || "_all";
-    const indices = await this.select(expression, query);
-    const isNamed = matcherOf(expression, query);
-    return indices.map((index) => {
-      const aliases = isNamed(index.name, isHidden(index))
-        ? []
-        : [...index.aliases].filter(([one, alias]) => isNamed(one, alias.is_hidden === true));
-      for (const [alias, { search_routing: routing }] of aliases) requireNoRouting(alias, routing);
+  /**
+   * `query` has `ignore_unavailable`, `allow_no_indices` and `expand_wildcards`. An empty
+   * expression is an error, so a route that defaults to all indices must pass `_all`.
+   */
+  async forSearch(expression: string, query: Query): Promise<SearchedIndex[]> {
+    const resolved = await this.#resolve(withoutDateMath(expression), query);
+    return resolved.map(({ index, filter, aliases }) => {
+      for (const one of aliases) requireNoRouting(one, index.aliases.get(one)?.search_routing);
       requireNoPipeline(index, ["index.search.default_pipeline"]);
-      const texts = aliases.map(([, { filter }]) => filter);
-      const filters = texts.includes("") ? [] : texts.map(parseJson);
-      return { index: usable(index, "read"), filters };
+      return { index: usable(index, "read"), filter };
     });
   }
 
-  /** Returns open indices. */
+  /** Returns open indices, for requests that read no documents. */
   async select(expression: string, query: Query): Promise<IndexView[]> {
+    return (await this.#resolve(expression, query)).map(({ index }) => index);
+  }
+
+  async #resolve(expression: string, given: Query): Promise<ResolvedIndex[]> {
     const { view } = this.#node;
-    const isUnknown = (part: string): boolean => !/^-|\*|^_all$/.test(part) && !exists(part, view);
+    const isUnknown = (part: string): boolean =>
+      !/\*|^_all$/.test(part) && !exists(part, view) && !exists(part.replace(/^-/, ""), view);
     await this.#requireCurrent();
     if (!view.isKnown || expression.split(",").some(isUnknown)) await this.#catchUp();
+    const query = { expand_wildcards: "open", ...given };
     const scope = { catalog: view, hasAliases: true };
-    const names = runToEnd(selectNames(expression, { expand_wildcards: "open", ...query }, scope));
-    const indices = names.flatMap((name) => view.indices.get(name) ?? []);
-    const closed = indices.find(({ state }) => state === "closed");
-    if (closed === undefined) return indices;
-    if (flagOf(query, "ignore_unavailable")) return indices.filter(({ state }) => state === "open");
-    const kinds = expandWildcardsOf({ expand_wildcards: "open", ...query });
-    if (kinds.has("open") || !kinds.has("closed")) throw closedIndex(closed);
+    const all = runToEnd(resolveExpression(expression, query, scope)).map((one) => ({
+      ...one,
+      index: assertDefined(view.indices.get(one.name), "a selected index exists"),
+    }));
+    const closed = all.find(({ index }) => index.state === "closed");
+    if (closed === undefined) return all;
+    if (flagOf(query, "ignore_unavailable"))
+      return all.filter(({ index }) => index.state === "open");
+    const kinds = expandWildcardsOf(query);
+    if (kinds.has("open") || !kinds.has("closed")) throw closedIndex(closed.index);
     throw illegalArgument("closed indices cannot be used; set [expand_wildcards] to [open]");
   }
 
@@ -200,21 +206,6 @@ function exists(name: string, view: ClusterView): boolean {
 
 function withoutDateMath(expression: string): string {
   return expression.includes("<") ? resolveNames(expression, Date.now()) : expression;
-}
-
-/** The last part of the expression that matches a name decides. */
-function matcherOf(expression: string, query: Query): (name: string, hidden: boolean) => boolean {
-  if (expression === "_all") return () => true;
-  const kinds = expandWildcardsOf(query);
-  const parts = expression.split(",").map((part) => {
-    const isExcluded = part.startsWith("-");
-    const pattern = isExcluded ? part.slice(1) : part;
-    const isVisible = pattern.includes("*") ? isVisibleTo(pattern, kinds) : (): boolean => true;
-    return { isExcluded, isVisible, matches: globOf(pattern) };
-  });
-  return (name, hidden) =>
-    parts.findLast(({ matches, isVisible }) => matches(name) && isVisible(name, hidden))
-      ?.isExcluded === false;
 }
 
 function usable(index: IndexView, access: keyof typeof blocks): IndexView {

@@ -4,6 +4,7 @@ import { setImmediate as nextIteration } from "node:timers/promises";
 
 import { illegalArgument, RestError } from "../../../common/rest/errors.js";
 import type { Clock } from "../../../common/base/clock.js";
+import { parseJson } from "../../../common/base/exact-number.js";
 import type { AssembledNode } from "../../library/assembly.js";
 import { forEachLimited } from "../../../common/host/for-each-limited.js";
 import { callGraceMs } from "../../library/replication/limits.js";
@@ -52,6 +53,8 @@ export interface Found {
   readonly shardsCount: number;
   /** The other fields lack the documents of these shards. */
   readonly failures: readonly ShardFailure[];
+  /** True if no shard has found a document, and each index with documents rejects the search. */
+  readonly isRejected?: boolean;
   readonly total: number;
   readonly shardTotals: readonly number[];
   readonly hits: readonly FoundHit[];
@@ -62,9 +65,13 @@ export interface Found {
 export function shardsOf(
   indices: readonly (SearchedIndex & Pick<ShardRequest, "boost">)[],
 ): SearchedShard[] {
-  return indices.flatMap(({ index, ...members }) =>
-    Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, members })),
-  );
+  return indices.flatMap(({ index, filter, boost }) => {
+    const members = {
+      boost,
+      ...(filter.is === "any" && { filters: filter.queries.map(parseJson) }),
+    };
+    return Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, members }));
+  });
 }
 
 /** @throws RestError if the hits cannot be merged, or the node has no memory for them. */
@@ -86,6 +93,7 @@ export async function searchShards(
   const sortFields = new SortFields();
   const summaries = new Summaries(hold);
   const shardTotals = shards.map(() => 0);
+  const searchedNames = new Set<string>();
   const searchOne = async ([shardRank, shard]: [number, SearchedShard]): Promise<
     RestError | undefined
   > => {
@@ -104,6 +112,7 @@ export async function searchShards(
     const error = sortFields.add(shard.index.name, result.order ?? []);
     if (error === undefined) {
       shardTotals[shardRank] = result.total;
+      if (result.isEmpty !== true) searchedNames.add(shard.index.name);
       summaries.add(result, shardRank);
       best.add(result, { indexName: shard.index.name, shardRank });
     } else failures[shardRank] = { ...shard, error };
@@ -128,14 +137,23 @@ export async function searchShards(
   // A shard that has failed may have the field.
   const error = failed.length === 0 ? sortFields.error : undefined;
   if (error !== undefined) for (const shard of shards) failed.push({ ...shard, error });
+  const total = shardTotals.reduce((sum, one) => sum + one, 0);
   return {
     shardsCount,
     failures: failed,
-    total: shardTotals.reduce((sum, total) => sum + total, 0),
+    isRejected: total + best.hits.length === 0 && areAllRejecting(searchedNames, failed),
+    total,
     shardTotals,
     summaries: summaries.all,
     hits: best.inOrder(sortFields.order),
   };
+}
+
+/** A shard that lacks the field of a query can accept what the others of its index reject. */
+function areAllRejecting(names: ReadonlySet<string>, failures: readonly ShardFailure[]): boolean {
+  const rejections = failures.filter(({ error }) => error.statusCode === 400);
+  const rejecting = new Set(rejections.map(({ index }) => index.name));
+  return rejecting.size > 0 && [...names].every((name) => rejecting.has(name));
 }
 
 interface Sender {

@@ -15,6 +15,7 @@ import { itemError } from "../../../../src/node/server/requests/errors.js";
 import { neverReturned } from "../../../faults/linearizability/model.js";
 import { chance, pick } from "../../seeded.js";
 import { documentIds, idsIn, stampOf } from "../clients.js";
+import { targetOf } from "./aliased-target.js";
 import { viewOf } from "./coordinator.js";
 import { Moment, type QueryScene } from "./moment.js";
 
@@ -38,16 +39,17 @@ export class ObservedChange {
   }
 
   /** Returns true if the change reports success. */
-  async run(random: Random, skipsConflicts: boolean): Promise<boolean> {
+  async run(random: Random, skipsConflicts: boolean, forNames: Random): Promise<boolean> {
     const { scene, history } = this.#context;
     const kind = this.#kind;
     const isSelected = (_: string, at: number): boolean => chance(random, at < 4 ? 0.8 : 0.15);
     const ids = kind === "copy" ? undefined : documentIds.filter(isSelected);
     const deps = { ...this.#deps, router: this.#observedRouter() };
+    const { indices, query } = await targetOf(viewOf(scene.index), ids, deps, forNames);
     const change = new QueryChange(deps, {
       effect: kind === "copy" ? { kind, destination, action: "index" } : { kind },
-      indices: [{ index: viewOf(scene.index), filters: [] }],
-      search: { query: ids, sort: [], size: pick(random, kind === "copy" ? [5, 100] : [1, 3]) },
+      indices,
+      search: { query, sort: [], size: pick(random, kind === "copy" ? [5, 100] : [1, 3]) },
       skipsConflicts,
       documentsCountMax: Infinity,
       documentsPerSec: pick(random, [kind === "copy" ? 10 : 3, Infinity]),
@@ -57,6 +59,8 @@ export class ObservedChange {
       heldBytes: 0,
     });
     const response = await change.run(new AbortController().signal).catch(itemError);
+    const others = [...this.#outcomes.keys()].filter((id) => ids?.includes(id) === false);
+    scene.findings.expect(others.length === 0, "selection", () => `also wrote ${others.join()}`);
     if (response instanceof RestError) return false;
     this.#checkResponse(response, skipsConflicts);
     if (response.failures.length > 0) return false;

@@ -30,12 +30,14 @@ export class QueryClients {
   readonly #history: History;
   readonly #coordinators: readonly ChangeDeps[];
   readonly #outdated: ChangeDeps;
+  readonly #forNames: Random;
   readonly #reindexes: ObservedChange[] = [];
 
   constructor(scene: Scene, seed: number, history: History) {
     this.#scene = scene;
     this.#seed = seed;
     this.#history = history;
+    this.#forNames = streamOf(seed, "index expressions");
     this.#outdated = coordinatorOf(scene, readerNumber, 20_000);
     this.#coordinators = [0, 200, 1000].map((ageMs, at) => coordinatorOf(scene, at + 1, ageMs));
   }
@@ -71,7 +73,7 @@ export class QueryClients {
       succeeds = await runScroll(context, [this.#outdated], random);
     else if (kind === "delete" || kind === "update" || kind === "copy") {
       const change = new ObservedChange(context, pick(random, this.#coordinators), kind);
-      succeeds = await change.run(random, skipsConflicts);
+      succeeds = await change.run(random, skipsConflicts, this.#forNames);
       if (succeeds && kind === "copy") this.#reindexes.push(change);
     } else {
       const coordinators = [...this.#coordinators, this.#outdated];

@@ -1,4 +1,5 @@
 /** A client that reads a scroll through changing nodes, and repeats lost and failed pages. */
+import { noFilter } from "../../../../src/common/rest/index-expressions.js";
 import type { Random } from "../../../../src/common/base/random.js";
 import { RestError } from "../../../../src/common/rest/errors.js";
 import type { ChangeDeps } from "../../../../src/node/server/changes/query-change.js";
@@ -22,7 +23,7 @@ export async function runScroll(
   const moment = new Moment(context);
   const sort = pick(random, [[], ["_doc"]]);
   const request = { size: pick(random, [3, 8, 100]), sort, includesSources: true };
-  const indices = [{ index: viewOf(scene.index), filters: [] }];
+  const indices = [{ index: viewOf(scene.index), filter: noFilter }];
   const options = { ...reader, request, format: undefined };
   const nodes = coordinators.map((one) => ({
     ...one,

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { noFilter } from "../../../../src/common/rest/index-expressions.js";
 import {
   decodeRequest,
   encodeResult,
@@ -23,7 +24,7 @@ function searchIn(lists: readonly LocalShard[][], request: Partial<ShardRequest>
   const deps: unknown = { router: { searchShard }, clock: { monotonicMs: () => 0 } };
   const indices: unknown = lists.map(({ length }, at) => ({
     index: { name: String(at), shardsCount: length, settings: { custom: {} } },
-    filters: [],
+    filter: noFilter,
   }));
   return searchShards(
     deps as SearchDeps,
@@ -91,4 +92,16 @@ it("a sort fails only if no index has the field, and one has documents", async (
 it("shards that guess different types for a sorted field report a failure", async () => {
   const shards = [withValues(openShard(), ["2024-01-01"]), withValues(openShard(), [5])];
   expect((await searchIn([shards], { sort: "a" })).failures).toHaveLength(1);
+});
+
+it("a query is rejected if each index with documents rejects it", async () => {
+  const rejecting = withValues(openShard(declaring({ type: "long" })), [5]);
+  const matching = withValues(openShard(), ["word"]);
+  const isRejected = async (...lists: LocalShard[][]): Promise<unknown> =>
+    (await searchIn(lists, { query: { term: { a: "word" } } })).isRejected;
+  expect(await isRejected([rejecting], [openShard()])).toBe(true);
+  expect(await isRejected([rejecting, openShard(), withoutField()])).toBe(true);
+  expect(await isRejected([rejecting], [withoutField()])).toBe(false);
+  expect(await isRejected([rejecting, matching])).toBe(false);
+  expect(await isRejected([openShard()])).toBe(false);
 });

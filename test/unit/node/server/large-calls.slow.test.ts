@@ -1,6 +1,7 @@
 /** Searches and bulk calls that are large, but must not be rejected. */
 import { expect, it } from "vitest";
 
+import { noFilter } from "../../../../src/common/rest/index-expressions.js";
 import { dataMessages } from "../../../../src/common/net/protocol/load.js";
 import { bulkIndex, getDocument } from "../../../../src/node/server/grpc/document-calls.js";
 import { search as searchCall } from "../../../../src/node/server/grpc/search-calls.js";
@@ -39,7 +40,7 @@ function searchBusyNode(countMax: number, timeoutMs?: number): Promise<Found> {
   };
   return searchShards(
     { router: { searchShard }, clock: { monotonicMs: () => nowMs } } as never,
-    shardsOf([{ index: { ...index, shardsCount: 12 }, filters: [] }] as never),
+    shardsOf([{ index: { ...index, shardsCount: 12 }, filter: noFilter }] as never),
     { size: 20, includesSources: true, timeoutMs },
     { hold: new MemoryBudget().lease().hold },
   );

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 
+import { noFilter } from "../../../../src/common/rest/index-expressions.js";
 import type { Failure, Outcome } from "../../../../src/node/library/documents.js";
 import type { IndexView } from "../../../../src/node/library/routing/cluster-view.js";
 import type { Router } from "../../../../src/node/library/routing/router.js";
@@ -56,7 +57,7 @@ async function deleteAll(afterFirstBatch?: (faults: Faults) => unknown): Promise
   const deps = { ...node, clock, budget: new MemoryBudget(), names: new IndexNames(node) };
   const response = new QueryChange(deps, {
     effect: { kind: "delete" },
-    indices: [{ index, filters: [] }],
+    indices: [{ index, filter: noFilter }],
     search: { sort: [], size: 1 },
     skipsConflicts: true,
     documentsCountMax: Infinity,

@@ -5,6 +5,7 @@ import { setImmediate as nextIteration } from "node:timers/promises";
 
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 
+import { noFilter } from "../../../../src/common/rest/index-expressions.js";
 import { assertDefined } from "../../../../src/common/base/assert.js";
 import { createRandom, type Random } from "../../../../src/common/base/random.js";
 import { nodeClock } from "../../../../src/node/library/async.js";
@@ -56,7 +57,7 @@ function clusterOf(
     clock: { monotonicMs: () => 0 },
     names: { forRead: () => Promise.resolve(index) },
   };
-  const indices: unknown = [{ index, filters: [] }];
+  const indices: unknown = [{ index, filter: noFilter }];
   return { deps: deps as NoteDeps, indices: indices as SearchedIndex[] };
 }
 

@@ -122,7 +122,7 @@ export const catShards: ApiRoute = tableRoute({
 
 /**
  * If the request names no index (`isAllIndices`), the rows of hidden indices have no statistics, as
- * in OpenSearch.
+ * in OpenSearch. The indices of data streams have them, because they hold the documents of users.
  */
 export async function shardRows(
   indices: readonly IndexRecord[],
@@ -137,7 +137,8 @@ export async function shardRows(
   };
   return function* (): Generator<ShardRow, undefined> {
     for (const index of indices) {
-      const hasSizes = index.state === "open" && !(isAllIndices && isHidden(index));
+      const isOmitted = isAllIndices && isHidden(index) && index.stream === undefined;
+      const hasSizes = index.state === "open" && !isOmitted;
       const statsOf = shownStats(index, known);
       for (const shard of index.shards) {
         const sizes = hasSizes ? sizeOf(statsOf(shard.number)) : undefined;

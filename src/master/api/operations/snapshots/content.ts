@@ -73,6 +73,7 @@ export function selectAmong(
     aliasNames: () => streams.keys(),
     indexNamesOf: (name) => streams.get(name) ?? [],
     isHiddenAlias: () => false,
+    filterOf: () => "",
   });
 }
 
