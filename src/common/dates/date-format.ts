@@ -1,6 +1,6 @@
 /**
- * Parses dates in the formats of mappings and queries. Without a `zone`, no result depends on the
- * locale or on the version of Node.js, so results can be stored.
+ * Parses dates in the formats of mappings and queries. No result depends on the locale. Only the
+ * rules of a region such as `Europe/Paris` come from Node.js.
  */
 import { builtInReaders } from "./built-in-readers.js";
 import type { ParsedDate, Rounding } from "./date-fields.js";
@@ -9,7 +9,7 @@ import { patternParts } from "./date-patterns.js";
 import { countDigits, nanosAt, numberAt, readDate } from "./date-readers.js";
 import { readIsoTime } from "./iso-time.js";
 import { patternReader } from "./pattern-reader.js";
-import type { TimeZone } from "./time-zones.js";
+import { regionOf, type TimeZone } from "./time-zones.js";
 import { dateMsMax, dayMs, ZonedTime } from "./zoned-time.js";
 
 export type { Rounding };
@@ -86,14 +86,32 @@ function parserOf(alternative: string): Parser | undefined {
   const reader = isPattern ? patternReader(patternParts(alternative)) : builtInReaders.get(name);
   if (reader === undefined) return undefined;
   const isAdjusting = adjustingNames.test(name);
-  const parser: Parser = (text, rounding) =>
+  const plain: Parser = (text, rounding) =>
     readDate(text, reader, rounding, isAdjusting || rounding === "up");
+  const parser: Parser = isPattern
+    ? plain
+    : (text, rounding) => plain(text, rounding) ?? readInRegion(text, rounding, plain);
   if (!/date_optional_time|iso8601/.test(name)) return parser;
   return (text, rounding) => {
     // OpenSearch reads -86400 as a year. Here, it is left to `epoch_millis`, as in release 0.6.
     if (text[0] === "-" && /^-\d{5,}$/.test(text)) return undefined;
     return readIsoTime(text, rounding) ?? parser(text, rounding);
   };
+}
+
+const regionalLengthMax = 80;
+const regionalTime = /^([-+\dT][-\d:.,TW]*\d)([A-Z][A-Za-z][\w/+-]*)$/;
+
+/** Each built-in format that accepts `Z` after the time also accepts the name of a region there. */
+function readInRegion(text: string, rounding: Rounding, parse: Parser): ParsedDate | undefined {
+  const [, time, name] = (text.length <= regionalLengthMax && regionalTime.exec(text)) || [];
+  if (time === undefined || name === undefined) return undefined;
+  const date = parse(`${time}Z`, rounding);
+  if (date === undefined || Math.abs(date.localMs) > dateMsMax - dayMs) return undefined;
+  const zone = regionOf(name.toLowerCase());
+  return (
+    zone && { ...date, offsetMs: date.localMs - ZonedTime.atLocal(date.localMs, zone).epochMs }
+  );
 }
 
 function readEpoch(text: string, rounding: Rounding, unitMs: number): ParsedDate | undefined {

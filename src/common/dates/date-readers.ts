@@ -117,7 +117,7 @@ export function offset(expression: RegExp): Reader {
   };
 }
 
-/** Rejects regions such as `Europe/Paris`, because their offsets depend on the Node.js version. */
+/** Rejects regions such as `Europe/Paris`, whose offsets depend on the date. */
 export const fixedZone: Reader = offset(
   /(?:UTC?|GMT)?([-+]\d\d:\d\d(?::\d\d)?)|(?:Etc\/)?(?:UTC|GMT0?)|UT|Z/y,
 );

@@ -40,7 +40,8 @@ function fixedZoneOf(offset: string): TimeZone | undefined {
   return offsetMs === undefined ? undefined : () => offsetMs;
 }
 
-function regionOf(name: string): TimeZone | undefined {
+/** `name` is in lower case. */
+export function regionOf(name: string): TimeZone | undefined {
   const known = regions.get(name);
   if (known !== undefined) return known;
   const format = abbreviations.has(name) ? undefined : offsetFormatOf(name);

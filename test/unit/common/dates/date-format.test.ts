@@ -44,6 +44,17 @@ describe("a date format", () => {
     },
   );
 
+  it.each([
+    [defaultDateFormat, "2024-01-15T10:00:00Europe/Paris", "2024-01-15T09:00Z"],
+    [defaultDateFormat, "2024-07-15T10:00:00.5Europe/Paris", "2024-07-15T08:00:00.5Z"],
+    [defaultDateFormat, "2024-03-31T02:30Europe/Paris", "2024-03-31T01:30Z"],
+    [defaultDateFormat, "2024-10-27T02:30CET", "2024-10-27T00:30Z"],
+    ["date_optional_time", "2024-1-15T10:00America/Argentina/Salta", "2024-01-15T13:00Z"],
+    ["basic_date_time_no_millis", "20240115T100000Etc/GMT+5", "2024-01-15T15:00Z"],
+  ])("%s reads the region in %s", (name, text, time) => {
+    expect(dateFormatOf(name)?.parse(text)?.ms).toBe(Date.parse(time));
+  });
+
   it("agrees with Date in a whole cycle of leap years", () => {
     const times = Array.from({ length: 146_097 }, (_, day) =>
       Date.UTC(1800, 0, day, 0, 0, 0, day * 577),
@@ -55,7 +66,9 @@ describe("a date format", () => {
     "",
     "1900-02-29T00:00:00Z",
     "2024-01-15T24:00:00Z",
-    "2024-01-15T10:00:00Europe/Paris",
+    "2024-01-15T10:00:00Europe/Atlantis",
+    "2024-01-15T10:00:00BST",
+    "2024-01-15Europe/Paris",
     "9007199254740993",
     "٢٠٢٤",
   ])("rejects the text [%s]", (text) => {
