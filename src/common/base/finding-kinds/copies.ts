@@ -179,7 +179,10 @@ export const copyKinds: Section<CopyKind> = {
       "The type of a field was guessed from its first value, and later values do not fit it. " +
       "The documents are stored, but a query or sort by that type can omit these values.",
     remedy:
-      "Declare a type that fits all values, such as `keyword`, with `PUT /INDEX/_mapping`. " +
+      "First check in some documents if the field also has objects. " +
+      "A field with both objects and plain values must stay " +
+      "guessed, because no type accepts both, and a declaration cannot be undone. Otherwise, " +
+      "declare a type that fits all values, such as `keyword`, with `PUT /INDEX/_mapping`. " +
       "For later indices, add it to their template.",
   },
 };

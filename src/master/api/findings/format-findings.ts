@@ -65,7 +65,9 @@ function mixedFindings({ mixedFields }: ClusterFacts): Finding[] {
       subjects,
       text: `${indices} values that do not fit the guessed type of their field: ${listed(mixedFields.get(first) ?? [])} in ${first}`,
       consequences: ["A query or sort by the guessed type can omit these values"],
-      advice: `Declare a type that fits all values, such as keyword, with PUT /${first}/_mapping`,
+      advice:
+        `If a field has only plain values, declare a type that fits all with PUT /${first}/_mapping, ` +
+        "such as keyword. If it also has objects, leave it guessed: a declared type would reject them",
     }),
   ];
 }
