@@ -85,12 +85,20 @@ export async function readText(request: IncomingMessage, limits: BodyLimits): Pr
     throw new RestError(406, "", `Content-Type header ${problem}; send application/json`);
   }
   const bytes = coding === "identity" ? sent : await uncompressed(sent, coding, limits);
-  if (bytes.subarray(0, utf8Mark.length).equals(utf8Mark)) return bytes.subarray(utf8Mark.length);
+  if (bytes[0] === utf8Mark[0]) return withoutMarks(bytes);
   const isUtf16 = bytes.length > 1 && [0xfffe, 0xfeff].includes(bytes.readUInt16BE());
   if (!isUtf16) return bytes;
   // The string, and UTF-8 with up to three bytes for two.
   limits.hold(2.5 * bytes.length);
   return fromUtf16(bytes);
+}
+
+/** Files that were joined have a byte order mark at the start of a later line, too. */
+export function withoutMarks(bytes: Buffer): Buffer {
+  let start = 0;
+  while (bytes[start] === utf8Mark[0] && utf8Mark.equals(bytes.subarray(start, start + 3)))
+    start += utf8Mark.length;
+  return start === 0 ? bytes : bytes.subarray(start);
 }
 
 function fromUtf16(bytes: Buffer): Buffer {

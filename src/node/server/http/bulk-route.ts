@@ -32,6 +32,7 @@ import {
   wordOf,
 } from "../requests/options.js";
 import { runSliced } from "../requests/sliced.js";
+import { withoutMarks } from "./bodies.js";
 import { withItems } from "./responses.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import {
@@ -166,7 +167,7 @@ function* linesOf(body: Buffer): Generator<{ bytes: Buffer; number: number }, un
   for (let start = 0, number = 1; start < body.length; number += 1) {
     const end = body.indexOf(lineFeed, start);
     const isWindows = end > start && body[end - 1] === carriageReturn;
-    yield { bytes: body.subarray(start, isWindows ? end - 1 : end), number };
+    yield { bytes: withoutMarks(body.subarray(start, isWindows ? end - 1 : end)), number };
     start = end + 1;
   }
   return undefined;

@@ -12,6 +12,7 @@ import { itemError } from "../requests/errors.js";
 import { countOf, parsedBytesOf, requestOf, requiredBody } from "../requests/options.js";
 import { requireKeys, scalarTextOf } from "../requests/options.js";
 import { runSliced } from "../requests/sliced.js";
+import { withoutMarks } from "./bodies.js";
 import { errorBodyOf } from "./errors.js";
 import { piecesOf, withItems } from "./responses.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
@@ -91,7 +92,9 @@ function* itemsOf(request: RouteRequest): Steps<Item[]> {
   const items: Item[] = [];
   for (let at = start; at < lines.length; at += 2) {
     try {
-      const [head, body] = lines.slice(at, at + 2).map((line) => Buffer.from(line, "latin1"));
+      const [head, body] = lines
+        .slice(at, at + 2)
+        .map((line) => withoutMarks(Buffer.from(line, "latin1")));
       if (head === undefined || body === undefined) throw illegalArgument("its body is missing");
       items.push(itemOf(request, head, body));
     } catch (thrown) {
