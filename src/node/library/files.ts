@@ -39,6 +39,8 @@ export interface NodeFiles {
   syncDirectory(path: string): Promise<void>;
 }
 
+export const temporaryEnd = ".tmp";
+
 /** After a crash, the file has either its old or its new content. */
 export async function writeJsonFile(files: NodeFiles, path: string, value: unknown): Promise<void> {
   await replaceFile(files, path, jsonBytes(value));
@@ -46,7 +48,7 @@ export async function writeJsonFile(files: NodeFiles, path: string, value: unkno
 }
 
 async function replaceFile(files: NodeFiles, path: string, bytes: Buffer): Promise<void> {
-  const temporary = `${path}.tmp`;
+  const temporary = path + temporaryEnd;
   await (files.writeSynced?.(temporary, bytes) ?? writeInSteps(files, temporary, bytes));
   await files.rename(temporary, path);
 }

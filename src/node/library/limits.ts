@@ -101,3 +101,7 @@ export const reservedFilesCount = 128;
 export const openFilesCheckMs = 1000;
 /** With less free space, a primary does not trim its log. */
 export const freeDiskBytesMin: number = 8 * 2 ** 20;
+
+/** Size of the file whose space a full disk lends to records, and the part that one record gets. */
+export const reserveBytes: number = 2 ** 19;
+export const reserveStepBytes: number = 2 ** 13;

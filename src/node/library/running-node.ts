@@ -3,19 +3,16 @@
  * A process can contain several nodes.
  */
 import { randomUUID } from "node:crypto";
-import { join } from "node:path";
 
 import type { Server } from "@grpc/grpc-js";
 
-import { exitCode, FatalError } from "../../common/base/errors.js";
 import { hostPortText } from "../../common/base/host-port.js";
 import type { Logger } from "../../common/base/log.js";
 import type { RegisterNodeRequest } from "../../common/generated/quidditch/master/RegisterNodeRequest.js";
-import { openLevel } from "../../common/host/level-key-value.js";
-import { acquireProcessLock, type ProcessLock } from "../../common/host/process-lock.js";
+import type { ProcessLock } from "../../common/host/process-lock.js";
 import { nodeClock } from "./async.js";
 import { textOf } from "./call-error.js";
-import { diskFiles } from "./files.js";
+import { createAndLockDirectory } from "./directory-lock.js";
 import { type HostLoad, hostLoadOf } from "./host-load.js";
 import { stopGraceMs } from "./limits.js";
 import type { NodeBehaviour } from "./network/calls.js";
@@ -247,26 +244,4 @@ async function shutdown(server: Server): Promise<void> {
   });
   await promise;
   clearTimeout(timer);
-}
-
-/**
- * A master uses the same name for the lock in its data directory, so a data node cannot use the
- * directory of a running master.
- */
-const lockName = "lock";
-
-/**
- * The lock is released automatically when the process ends.
- *
- * @throws FatalError if the directory cannot be created, or another process uses it.
- */
-async function createAndLockDirectory(path: string): Promise<ProcessLock> {
-  try {
-    await diskFiles.makeDirectory(path);
-  } catch (thrown) {
-    const why = thrown instanceof Error && "code" in thrown ? String(thrown.code) : String(thrown);
-    const text = `--data-dir ${path}: cannot create a directory there (${why}); choose another path`;
-    throw new FatalError(exitCode.config, text, {}, thrown);
-  }
-  return acquireProcessLock(join(path, lockName), openLevel);
 }

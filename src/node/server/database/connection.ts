@@ -1,6 +1,7 @@
 /** A connection to the database of one copy, with a cache of prepared statements. */
 import { existsSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
 import { DamagedStoreError } from "../../library/engine.js";
 import {
@@ -33,6 +34,25 @@ export function schemaChecksum(database: DatabaseSync): number {
   return crc32(JSON.stringify(rows.map((row) => Object.values(row)))) | 0;
 }
 
+/**
+ * The first connection creates a file for the index of the write-ahead log. On a full disk, it keeps
+ * that index in memory instead, where the later connections of this process find it.
+ */
+function openDatabase(path: string): DatabaseSync {
+  // A connection waits for a lock only while another one opens or closes the file.
+  const options = { timeout: 60_000 };
+  const database = new DatabaseSync(path, options);
+  try {
+    database.exec("PRAGMA schema_version");
+    return database;
+  } catch (error) {
+    // The caller gets the same error again, and classifies it.
+    if (sqliteCodeOf(error) !== sqliteCodes.inputOutput) return database;
+    database.close();
+    return new DatabaseSync(`${pathToFileURL(path).href}?vfs=unix-excl`, options);
+  }
+}
+
 export class Connection {
   readonly database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
@@ -44,8 +64,7 @@ export class Connection {
   /** @param setup A statement that the format of the file needs first. */
   constructor(path: string, setup?: string) {
     if (!existsSync(path)) throw new DamagedStoreError("the database file is missing");
-    // A connection waits for a lock only while another one opens or closes the file.
-    this.database = new DatabaseSync(path, { timeout: 60_000 });
+    this.database = openDatabase(path);
     try {
       this.database.exec(settings);
       this.#verify();

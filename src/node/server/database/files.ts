@@ -3,6 +3,7 @@ import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readdirSync } fr
 import { readFileSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { countedBlockBytes } from "../../../common/base/files.js";
 import { DamagedStoreError } from "../../library/engine.js";
 import { schemaChecksum } from "./connection.js";
 
@@ -103,6 +104,6 @@ export function sizesOf(path: string): { readonly diskBytes: number; readonly wa
 }
 
 export function freeBytesAt(path: string): number {
-  const { bavail, bsize } = statfsSync(dirname(path));
-  return bavail * bsize;
+  const disk = statfsSync(dirname(path));
+  return disk.bavail * countedBlockBytes(disk);
 }
