@@ -9,6 +9,8 @@ import type { ChainHead as _quidditch_replication_ChainHead, ChainHead__Output a
 import type { ChainObject as _quidditch_replication_ChainObject, ChainObject__Output as _quidditch_replication_ChainObject__Output } from './quidditch/replication/ChainObject.js';
 import type { Document as _quidditch_replication_Document, Document__Output as _quidditch_replication_Document__Output } from './quidditch/replication/Document.js';
 import type { DocumentPage as _quidditch_replication_DocumentPage, DocumentPage__Output as _quidditch_replication_DocumentPage__Output } from './quidditch/replication/DocumentPage.js';
+import type { ExpungeCopyRequest as _quidditch_replication_ExpungeCopyRequest, ExpungeCopyRequest__Output as _quidditch_replication_ExpungeCopyRequest__Output } from './quidditch/replication/ExpungeCopyRequest.js';
+import type { ExpungeCopyResponse as _quidditch_replication_ExpungeCopyResponse, ExpungeCopyResponse__Output as _quidditch_replication_ExpungeCopyResponse__Output } from './quidditch/replication/ExpungeCopyResponse.js';
 import type { FetchRequest as _quidditch_replication_FetchRequest, FetchRequest__Output as _quidditch_replication_FetchRequest__Output } from './quidditch/replication/FetchRequest.js';
 import type { FetchResponse as _quidditch_replication_FetchResponse, FetchResponse__Output as _quidditch_replication_FetchResponse__Output } from './quidditch/replication/FetchResponse.js';
 import type { History as _quidditch_replication_History, History__Output as _quidditch_replication_History__Output } from './quidditch/replication/History.js';
@@ -50,6 +52,8 @@ export interface ProtoGrpcType {
       ChainObject: MessageTypeDefinition<_quidditch_replication_ChainObject, _quidditch_replication_ChainObject__Output>
       Document: MessageTypeDefinition<_quidditch_replication_Document, _quidditch_replication_Document__Output>
       DocumentPage: MessageTypeDefinition<_quidditch_replication_DocumentPage, _quidditch_replication_DocumentPage__Output>
+      ExpungeCopyRequest: MessageTypeDefinition<_quidditch_replication_ExpungeCopyRequest, _quidditch_replication_ExpungeCopyRequest__Output>
+      ExpungeCopyResponse: MessageTypeDefinition<_quidditch_replication_ExpungeCopyResponse, _quidditch_replication_ExpungeCopyResponse__Output>
       FetchRequest: MessageTypeDefinition<_quidditch_replication_FetchRequest, _quidditch_replication_FetchRequest__Output>
       FetchResponse: MessageTypeDefinition<_quidditch_replication_FetchResponse, _quidditch_replication_FetchResponse__Output>
       History: MessageTypeDefinition<_quidditch_replication_History, _quidditch_replication_History__Output>

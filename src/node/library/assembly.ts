@@ -8,6 +8,7 @@ import { SharedTimer } from "../../common/base/shared-timer.js";
 import { nodeClock } from "./async.js";
 import { checkDataDirectory, markDataDirectory } from "./data-directory.js";
 import type { DataNodeOptions } from "./data-node-options.js";
+import { withReserve } from "./disk/disk-reserve.js";
 import { HangingDiskError } from "./disk/disk-watch.js";
 import { diskFiles } from "./files.js";
 import { hasFullDisk } from "./host-load.js";
@@ -52,7 +53,7 @@ export interface AssembledNode {
   readonly view: ClusterView;
   readonly barrier: StateBarrier;
   readonly masters: Masters<GrpcMasterLink>;
-  readonly peers: Pick<GrpcReplicationLinks, "selectTasks">;
+  readonly peers: Pick<GrpcReplicationLinks, "selectTasks" | "expungeCopy">;
   readonly security: NodeSecurity | undefined;
   readonly copies: StoredCopies;
   readonly stores: Stores | undefined;
@@ -86,7 +87,8 @@ export async function assembleNode(
   const tuning = tuningOf(given.tuning);
   const security = tls && (await openNodeSecurity(tls, nodeId, logger, plainRoles));
   const deps = { logger, security, linger, onFatal: options.onFatal };
-  const parts = { options, engine, tuning, logger, files: diskFiles, clock: nodeClock };
+  const files = withReserve(diskFiles, dataDir);
+  const parts = { options, engine, tuning, logger, files, clock: nodeClock };
   const stores = given.repositories && new Stores(given.repositories, nodeClock);
   const watch = new StateWatch(nodeClock);
   const { handle, surroundings, behaviour, server } = await startNode(options, deps, {
@@ -95,6 +97,7 @@ export async function assembleNode(
     checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind, engine.formatMax),
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind);
+      await files.fillReserve();
       const isDiskFull = (): Promise<boolean> => around.hostLoad().then(hasFullDisk, () => false);
       const findStore = stores?.find.bind(stores);
       const nodeDeps = { ...parts, ...around, isDiskFull, findStore, view: watch.view };

@@ -102,6 +102,8 @@ export interface ShardStore {
   convert?(): Promise<void>;
   /** Returns what the mapping of the index lacks for the documents in this store. */
   newFields?(): Promise<readonly NewField[]>;
+  /** Resolves when the files no longer have the documents that were removed or replaced before. */
+  expunge?(): Promise<void>;
   /** Lets running calls finish. */
   close(): Promise<void>;
 }

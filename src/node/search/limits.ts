@@ -6,7 +6,10 @@ export const documentFieldsMax = 10_000;
 export const fieldNameLengthMax = 1000;
 /** Lucene has the same limit. */
 export const keywordBytesMax = 32_766;
+/** The default of `index.max_result_window`. */
 export const hitsMax = 10_000;
+/** With a higher setting, this limits the memory for the hits of one shard. */
+export const shardHitsMax = 100_000;
 /** Maximum total size of the sources in the result of one shard. */
 export const resultBytesMax: number = 15 * 2 ** 20;
 export const queryLevelsMax = 20;
@@ -32,6 +35,11 @@ export const cachedPageBytesMax: number = 2 ** 18;
 /** Per thread: memory that searches reuse for their lists of documents. */
 export const scratchBytes: number = 4 * 2 ** 20;
 
+/** Per thread: estimated memory for deriving columns. A larger column needs the rebuild. */
+export const derivingBytesMax: number = 128 * 2 ** 20;
+/** A search indexes recent rows in steps of this estimated memory, and can pause between them. */
+export const recentStepBytesMax: number = 24 * 2 ** 20;
+
 /** The disk format does not depend on these sizes, so tests can make them tiny. */
 export interface BlockSizes {
   /** Size of the documents that are compressed together. */
@@ -44,6 +52,8 @@ export interface BlockSizes {
   readonly segmentCostBytesMax: number;
   /** This many small segments are merged, even if they do not fill a large one. */
   readonly mergedSegmentsCount: number;
+  /** Number of paths outside the mapping that get stored columns in one segment. */
+  readonly outsidePathsMax: number;
 }
 
 export const defaultBlockSizes: BlockSizes = {
@@ -53,4 +63,5 @@ export const defaultBlockSizes: BlockSizes = {
   segmentSlotsMax: slotsMax,
   segmentCostBytesMax: 112 * 2 ** 20,
   mergedSegmentsCount: 16,
+  outsidePathsMax: 100,
 };

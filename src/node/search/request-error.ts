@@ -11,6 +11,16 @@ export class RequestError extends Error {
   }
 }
 
+/** A column is too large to derive, so the search needs the rebuild of its segment. */
+export class PendingColumnError extends RequestError {
+  constructor(name: string) {
+    const reason =
+      `the shard is still indexing field [${preview(name)}] after a change of the mapping; ` +
+      "repeat the request later, with a new scroll or point in time if it has one";
+    super("timeout_exception", reason);
+  }
+}
+
 export function invalidValue(reason: string): RequestError {
   return new RequestError("illegal_argument_exception", reason);
 }

@@ -10,6 +10,8 @@ export const searchedMappingsCountMax = 32;
 export const searchMsMax = 25_000;
 /** Time for which a search waits for a primary. Many clients give up after 10 s. */
 export const searchWaitMs = 8000;
+/** Pause before a search is repeated on a shard that is rebuilding one of its columns. */
+export const pendingPauseMs = 200;
 /** Number of shards that one search uses at the same time. */
 export const searchedShardsCountMax = 32;
 /** Data streams that one request for statistics searches at the same time. */
@@ -174,7 +176,7 @@ export const cachedBytesPerDocument = 8;
 export const searchedPartsBytesMax: number = 80 * 2 ** 20;
 /** Above this resident memory of the node, the threads keep few decoded parts. */
 export const cachingResidentBytesMax: number = 640 * 2 ** 20;
-/** Per node: unsealed blocks, apart from the first one of each copy, above which writes wait. */
+/** Per node: unsealed blocks, apart from the first one of each copy, above which large copies wait. */
 export const recentBlocksCountMax = 22;
 /** A copy that fills each block within this time, and has had no search, seals many blocks at once. */
 export const burstBlockMsMax = 500;

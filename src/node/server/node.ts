@@ -78,7 +78,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     phase.coordinationCallMs = clock.monotonicMs();
   };
   addDocumentService(node.server, { ...clientDeps, onCoordinationCall });
-  addTaskService(node.server, clientDeps.tasks);
+  addTaskService(node.server, clientDeps.tasks, node.copies);
   mappings.resolve(clientDeps.mappings);
   mappings.promise.then((one) => one.keepCurrent()).catch(onFatal);
   const registered = node.handle.registered().then((is) => (phase.isRegistered = is));

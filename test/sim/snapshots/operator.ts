@@ -6,7 +6,7 @@ import { anyTier, indexCreate } from "../../support/state/commands.js";
 import { coordinatorOf } from "../replication/queries/coordinator.js";
 import { ObservedChange } from "../replication/queries/observed-change.js";
 import { indexName, type Scene } from "../replication/scene.js";
-import { chance, pick } from "../seeded.js";
+import { chance, pick, streamOf } from "../seeded.js";
 import { policyName, repository } from "./config.js";
 import type { CheckedSnapshot } from "./repository-checker.js";
 import type { Site } from "./site.js";
@@ -69,7 +69,8 @@ export const operatorActions: Readonly<Record<string, Action>> = {
       coordinatorOf(home, client, 0),
       kind,
     );
-    if (await change.run(random, true)) home.coverage.count("change by query");
+    if (await change.run(random, true, streamOf(client, "index expressions")))
+      home.coverage.count("change by query");
   },
 };
 

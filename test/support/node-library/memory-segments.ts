@@ -4,12 +4,13 @@
  */
 import { crc32 } from "node:zlib";
 
+import { assertDefined } from "../../../src/common/base/assert.js";
 import { bodyOf } from "../../../src/node/search/blocks/body.js";
 import { bufferOf } from "../../../src/node/search/blocks/bytes.js";
 import { MarkedSegment } from "../../../src/node/search/blocks/marked-segment.js";
 import { encodePage, Page } from "../../../src/node/search/blocks/page.js";
 import { PartCache } from "../../../src/node/search/blocks/part-cache.js";
-import { buildSegments } from "../../../src/node/search/blocks/segment-builder.js";
+import { buildSegment } from "../../../src/node/search/blocks/segment-builder.js";
 import { SegmentBytes } from "../../../src/node/search/blocks/segment-bytes.js";
 import { Segment } from "../../../src/node/search/blocks/segment.js";
 import { emptyRules } from "../../../src/node/search/fields/index-rules.js";
@@ -38,6 +39,8 @@ const properties = {
 };
 const mapping = new Mapping({ ...emptyRules, mapping: { properties } });
 const segmentSlotsMax = 16;
+/** The sources have more unmapped paths, so some of their columns are derived. */
+const outsidePathsMax = 4;
 
 export function jsonSourceOf({ id, source }: Hit): Source & { readonly title: string } {
   const dice = diceOf(crc32(`${id} ${source}`));
@@ -51,6 +54,7 @@ export function searchState(state: CopyState, request: ShardRequest): ResultWith
     documentsCount: state.filter(({ source }) => source !== undefined).length,
     mapping,
     nowMs: 0,
+    outsidePathsMax,
     checkTime: (): void => undefined,
   };
   return { ...searchSegments(shard, request), state };
@@ -63,13 +67,14 @@ function* segmentsOf(state: CopyState): Generator<MarkedSegment> {
     return { ...hit, number, body: bodyOf(Buffer.from(JSON.stringify(jsonSourceOf(hit)))) };
   });
   // The builder reuses a page of this size instead of compressing it again.
-  const sizes = { ...defaultBlockSizes, pageBytesTarget: 1 };
+  const sizes = { ...defaultBlockSizes, pageBytesTarget: 1, outsidePathsMax };
   while (all.length > 0) {
     const documents = all.splice(0, segmentSlotsMax);
     const page = new Page(encodePage(documents));
-    for (const built of buildSegments([{ page, documents }], mapping, sizes)) {
-      const bytes = SegmentBytes.inMemory(cache, bufferOf(built.bytes));
-      yield new MarkedSegment(new Segment(bytes, built));
-    }
+    const { segment } = buildSegment([{ page, documents }], mapping, sizes);
+    const built = assertDefined(segment, "the page has documents");
+    yield new MarkedSegment(
+      new Segment(SegmentBytes.inMemory(cache, bufferOf(built.bytes)), built),
+    );
   }
 }

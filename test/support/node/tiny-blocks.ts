@@ -8,4 +8,5 @@ export const tinyBlocks: BlockSizes = {
   segmentSlotsMax: 16,
   segmentCostBytesMax: 2 ** 20,
   mergedSegmentsCount: 3,
+  outsidePathsMax: 100,
 };

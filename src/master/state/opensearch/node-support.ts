@@ -19,10 +19,11 @@ export type SupportSubject = "type" | "parameter" | "setting";
 export const nodeSupport: Readonly<Record<SupportSubject, Partial<Record<Support, string>>>> = {
   type: {
     obeyed: `alias boolean byte constant_keyword date date_nanos double flat_object float half_float
-      integer ip keyword long match_only_text object scaled_float short text unsigned_long wildcard`,
+      integer ip keyword long match_only_text object scaled_float search_as_you_type short text
+      unsigned_long wildcard`,
     rejected: `annotated_text binary completion date_range derived double_range float_range
       geo_point geo_shape hll icu_collation_keyword integer_range ip_range join knn_vector
-      long_range murmur3 nested percolator rank_feature rank_features search_as_you_type semantic
+      long_range murmur3 nested percolator rank_feature rank_features semantic
       semantic_version sparse_vector star_tree token_count version xy_point xy_shape`,
   },
   parameter: {

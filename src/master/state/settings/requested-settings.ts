@@ -206,7 +206,7 @@ const noPipelines =
 /** The masters only store these settings, and quidditch-node reads them. */
 const warningsOfNodeSettings: ReadonlyMap<string, string> = new Map([
   ["action.auto_create_index", onlyNode],
-  ["index.max_result_window", `${onlyNode}, and only up to 10000`],
+  ["index.max_result_window", onlyNode],
   ["index.default_pipeline", `${noPipelines} writes`],
   ["index.final_pipeline", `${noPipelines} writes`],
   ["index.search.default_pipeline", `${noPipelines} searches`],

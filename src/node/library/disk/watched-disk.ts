@@ -74,6 +74,7 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
   const runLong: typeof run = place.isWorking === undefined ? (start) => start() : run;
   const convert = store.convert?.bind(store);
   const newFields = store.newFields?.bind(store);
+  const expunge = store.expunge?.bind(store);
   const scanStored = store.scanStored?.bind(store);
   return {
     get sizes() {
@@ -87,6 +88,7 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
     },
     ...(convert && { convert: () => runLong(convert) }),
     ...(newFields && { newFields: () => runLong(newFields) }),
+    ...(expunge && { expunge: () => runLong(expunge) }),
     progress: () => run(() => store.progress()),
     apply: (batch) => run(() => store.apply(batch)),
     read: (ids, bytesTarget) => run(() => store.read(ids, bytesTarget)),

@@ -101,7 +101,7 @@ export function explainFailure(thrown: unknown, target: Target): unknown {
   const isMissingService =
     code === status.UNIMPLEMENTED && details.startsWith("The server does not implement");
   // Nodes of older releases, and of other programs, have no tasks.
-  if (isMissingService && details.endsWith("/SelectTasks")) return thrown;
+  if (isMissingService && /\/(SelectTasks|ExpungeCopy)$/.test(details)) return thrown;
   if (isMissingService) return wrongServer(target, "is another gRPC service, such as a Raft port");
   const cause = code === status.UNAVAILABLE ? connectionErrorText(details) : undefined;
   if (cause === undefined) return thrown;

@@ -20,7 +20,7 @@ import {
 import type { CallLimits, UnaryCall } from "./calls.js";
 import { PeerConnections } from "./connections.js";
 import { type Gate, unaryHandler } from "./server.js";
-import type { SelectTasksRequest } from "./task-service.js";
+import type { ExpungeCopyRequest, SelectTasksRequest } from "./task-service.js";
 
 export class GrpcReplicationLinks extends PeerConnections<Client> implements ReplicationLinks {
   protected readonly service: typeof replicationService = replicationService;
@@ -38,6 +38,14 @@ export class GrpcReplicationLinks extends PeerConnections<Client> implements Rep
 
   async awaitVersion(address: string, version: number, limits: CallLimits): Promise<void> {
     await this.nativeUnary(address, stateService.service.AwaitVersion, { version }, limits);
+  }
+
+  async expungeCopy(
+    address: string,
+    request: ExpungeCopyRequest,
+    limits: CallLimits,
+  ): Promise<void> {
+    await this.nativeUnary(address, taskService.service.ExpungeCopy, request, limits);
   }
 
   async selectTasks(

@@ -1,7 +1,11 @@
 /** A segment with the marks of its replaced and removed documents. */
+import { assertDefined } from "../../../common/base/assert.js";
 import { firstNotBefore } from "./bytes.js";
+import { bytesOf } from "./page.js";
 import type { KeptPage } from "./segment-builder.js";
-import type { Segment } from "./segment.js";
+import type { PlacedPage, Segment } from "./segment.js";
+
+const sampledPagesCount = 32;
 
 export function hasBit(bits: Uint8Array, slot: number): boolean {
   return ((bits[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0;
@@ -61,11 +65,40 @@ export class MarkedSegment {
   }
 
   /** Yields the unmarked documents and markers, from the page with this slot on. */
-  *keptPages(slot = 0): Generator<KeptPage> {
+  *keptPages(slot = 0): Generator<KeptPage & PlacedPage> {
     if (this.marksCount === this.segment.facts.slotsCount) return;
     for (const { page, firstSlot } of this.segment.pages(slot)) {
-      yield { page, documents: page.documents().filter((_, at) => !this.isMarked(firstSlot + at)) };
+      const documents = page.documents().filter((_, at) => !this.isMarked(firstSlot + at));
+      yield { page, documents, firstSlot };
     }
+  }
+
+  /** Returns a copy of the marks in which all slots before this one are marked, too. */
+  marksWithStart(endSlot: number): { readonly bits: Uint8Array; readonly count: number } {
+    const bits = this.marks.slice();
+    let count = this.marksCount;
+    for (let slot = 0; slot < endSlot; slot++) {
+      if (!hasBit(bits, slot)) count++;
+      setBit(bits, slot);
+    }
+    return { bits, count };
+  }
+
+  /** Estimates the share of the stored bytes that belongs to marked documents, from some pages. */
+  markedBytesShare(): number {
+    if (this.marksCount === 0) return 0;
+    let sum = 0;
+    for (const [slot, weight] of this.segment.pagesByBytes(sampledPagesCount)) {
+      const [first] = this.segment.pages(slot);
+      const { page } = assertDefined(first, "each slot has a page");
+      let [allBytes, markedBytes] = [0, 0];
+      for (const [at, document] of page.documents().entries()) {
+        allBytes += bytesOf(document);
+        if (this.isMarked(slot + at)) markedBytes += bytesOf(document);
+      }
+      sum += (weight * markedBytes) / allBytes;
+    }
+    return sum / sampledPagesCount;
   }
 
   #noBits(): Uint8Array {

@@ -2,6 +2,10 @@
  * Seals recent rows, merges small segments, and rewrites those with many marks or old rules. Only
  * these rebuilds change the layout, and a copy runs one at a time. Batches continue meanwhile: they
  * remove documents by number, so their marks also apply to the new segments.
+ *
+ * A rebuild ends when its one new segment is full. So it delays the other copies only briefly, and
+ * its progress is durable: the remaining rows stay recent, and the remaining documents stay in their
+ * old segment, where the moved ones get marks.
  */
 import { Buffer } from "node:buffer";
 import { assert } from "../../../common/base/assert.js";
@@ -9,7 +13,8 @@ import type { Mapping } from "../fields/mapping.js";
 import type { BlockSizes } from "../limits.js";
 import type { BlockWriter, Root, SealedSegment } from "./layout.js";
 import type { MarkedSegment } from "./marked-segment.js";
-import { buildSegments, type BuiltSegment, type KeptPage } from "./segment-builder.js";
+import { buildSegment, type BuiltSegment, type KeptPage } from "./segment-builder.js";
+import type { PlacedPage } from "./segment.js";
 import { SegmentFields } from "./segment-fields.js";
 import type { ShardView } from "./shard-view.js";
 
@@ -19,15 +24,26 @@ export interface Task {
   readonly end: number;
 }
 
-export interface Rebuilt extends Task {
+export interface Rebuilt {
   /** The root from which it was built. */
   readonly root: Root;
-  readonly segments: readonly BuiltSegment[];
-  /** By the position of a segment: its marks, if the sealed rows have added some. */
-  readonly marks: ReadonlyMap<number, { readonly bits: Uint8Array; readonly count: number }>;
+  /** The new segment, if there is one, replaces those from `start` up to `end`. */
+  readonly start: number;
+  readonly end: number;
+  readonly segment: BuiltSegment | undefined;
+  /** The key of the first row that stays recent. */
+  readonly recentStart: number;
+  /** By the position of a segment that stays. */
+  readonly changes: ReadonlyMap<number, SegmentChange>;
 }
 
-const markedShareMax = 1 / 4;
+interface SegmentChange {
+  readonly bits: Uint8Array;
+  readonly count: number;
+  readonly firstNumber: number;
+}
+
+export const markedShareMax: number = 1 / 4;
 /** So a merge enlarges each of its segments by half, which limits the merges of a document. */
 const largestShareMax = 2 / 3;
 
@@ -66,37 +82,67 @@ function shareOf({ segment, marksCount }: MarkedSegment, sizes: BlockSizes): num
 }
 
 /** Returns a rewrite of the newest outdated segment among those that begin below this number. */
-export function updateOf(
-  { sealed }: ShardView,
-  mapping: Mapping,
+export function updateOf(view: ShardView, mapping: Mapping, belowNumber: number): Task | undefined {
+  return rewriteOf(
+    view,
+    belowNumber,
+    ({ segment }) => !new SegmentFields(segment, mapping, () => undefined).isCurrent(),
+  );
+}
+
+/** Like {@link updateOf}, for a segment whose marked documents have more than a share of its bytes. */
+export function cleanupOf(
+  view: ShardView,
+  shareMax: number,
   belowNumber: number,
 ): Task | undefined {
+  return rewriteOf(view, belowNumber, (part) =>
+    shareMax === 0 ? part.marksCount > 0 : part.markedBytesShare() > shareMax,
+  );
+}
+
+function rewriteOf(
+  { sealed }: ShardView,
+  belowNumber: number,
+  isDue: (part: MarkedSegment) => boolean,
+): Task | undefined {
   const start = sealed.findLastIndex(
-    ({ segment }) =>
-      segment.facts.firstNumber < belowNumber &&
-      !new SegmentFields(segment, mapping, () => undefined).isCurrent(),
+    (part) => part.segment.facts.firstNumber < belowNumber && isDue(part),
   );
   return start < 0 ? undefined : { start, end: start + 1 };
 }
 
 /** Changes nothing. */
 export function rebuild(view: ShardView, task: Task, mapping: Mapping, sizes: BlockSizes): Rebuilt {
-  const isSealing = task.start === task.end;
-  function* pages(): Generator<KeptPage> {
-    for (const part of view.sealed.slice(task.start, task.end)) yield* part.keptPages();
-    if (isSealing) yield* view.recent.keptPages();
+  const { root, sealed } = view;
+  if (task.start === task.end) return seal(view, mapping, sizes);
+  function* pages(): Generator<KeptPage & PlacedPage & { at: number; part: MarkedSegment }> {
+    for (const [offset, part] of sealed.slice(task.start, task.end).entries()) {
+      for (const kept of part.keptPages()) yield { ...kept, part, at: task.start + offset };
+    }
   }
-  const marked = [...view.sealed.entries()].filter(
-    ([at, { marksCount }]) => isSealing && marksCount !== view.layout[at]?.marksCount,
-  );
-  return {
-    ...task,
-    root: view.root,
-    segments: buildSegments(pages(), mapping, sizes),
-    marks: new Map(
-      marked.map(([at, part]) => [at, { bits: part.marks.slice(), count: part.marksCount }]),
-    ),
-  };
+  const { segment, rest } = buildSegment(pages(), mapping, sizes);
+  const changes = new Map<number, SegmentChange>();
+  if (rest !== undefined && rest.firstSlot > 0) {
+    const { at, part, firstSlot } = rest;
+    const firstNumber = part.segment.numberAt(firstSlot);
+    changes.set(at, { ...part.marksWithStart(firstSlot), firstNumber });
+  }
+  const { recentStart } = root;
+  return { root, start: task.start, end: rest?.at ?? task.end, segment, recentStart, changes };
+}
+
+/** The marks can also come from rows that stay recent. Those then mark the same slots again. */
+function seal(view: ShardView, mapping: Mapping, sizes: BlockSizes): Rebuilt {
+  const { root, sealed, layout } = view;
+  const { segment, rest } = buildSegment(view.recent.keptPages(), mapping, sizes);
+  const changes = new Map<number, SegmentChange>();
+  for (const [at, part] of sealed.entries()) {
+    if (part.marksCount === layout[at]?.marksCount) continue;
+    changes.set(at, { ...part.marksWithStart(0), firstNumber: part.segment.facts.firstNumber });
+  }
+  const recentStart = rest?.key ?? root.recentEnd;
+  return { root, start: sealed.length, end: sealed.length, segment, recentStart, changes };
 }
 
 /** Returns the new root. */
@@ -105,26 +151,26 @@ export function writeRebuilt(
   writer: BlockWriter,
   rebuilt: Rebuilt,
 ): Root {
-  const { start, end } = rebuilt;
+  const { start, end, recentStart, changes } = rebuilt;
   assert(root.layout?.key === rebuilt.root.layout?.key, "a copy runs one rebuild at a time");
-  const recentStart = start === end ? rebuilt.root.recentEnd : root.recentStart;
   // Removing comes first, so that the new bytes can use the free space.
   writer.removeRecentRows(root.recentStart, recentStart);
   const replaced = layout.slice(start, end).flatMap(({ extent, marks }) => [extent, marks]);
-  const oldMarks = [...rebuilt.marks.keys()].map((at) => layout[at]?.marks);
+  const oldMarks = [...changes.keys()].map((at) => layout[at]?.marks);
   for (const extent of [root.layout, ...replaced, ...oldMarks]) {
     if (extent !== undefined) writer.remove(extent);
   }
-  const added = rebuilt.segments.map(({ bytes, ...facts }): SealedSegment => ({
+  const built = rebuilt.segment === undefined ? [] : [rebuilt.segment];
+  const added = built.map(({ bytes, ...facts }): SealedSegment => ({
     ...facts,
     extent: writer.add(bytes),
     marksCount: 0,
   }));
   const marked = layout.map((segment, at): SealedSegment => {
-    const marks = rebuilt.marks.get(at);
-    return marks === undefined
-      ? segment
-      : { ...segment, marks: writer.add(marks.bits), marksCount: marks.count };
+    const change = changes.get(at);
+    if (change === undefined) return segment;
+    const { bits, count: marksCount, firstNumber } = change;
+    return { ...segment, marks: writer.add(bits), marksCount, firstNumber };
   });
   const text = JSON.stringify(marked.toSpliced(start, end - start, ...added));
   return { ...root, recentStart, layout: writer.add(Buffer.from(text)) };

@@ -78,10 +78,11 @@ export class RecentDocuments {
   }
 
   /** Yields those that are not removed, from the page with this number on. */
-  *keptPages(from = 0): Generator<KeptPage> {
+  *keptPages(from = 0): Generator<KeptPage & { readonly key: number }> {
     for (let key = this.#keyOf(from); key < this.#firstKey + this.#rows.length; key++) {
       const page = this.page(key);
-      yield { page, documents: page.documents().filter(({ number }) => !this.removed.has(number)) };
+      const documents = page.documents().filter(({ number }) => !this.removed.has(number));
+      yield { page, documents, key };
     }
   }
 

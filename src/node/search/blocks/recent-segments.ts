@@ -1,15 +1,15 @@
 /** Indexes the recent rows of a view in memory, so that each write is searchable at once. */
 import type { Mapping } from "../fields/mapping.js";
-import type { BlockSizes } from "../limits.js";
+import { type BlockSizes, recentStepBytesMax } from "../limits.js";
 import { bufferOf } from "./bytes.js";
 import { MarkedSegment, markIn } from "./marked-segment.js";
 import type { Page } from "./page.js";
-import { buildSegments } from "./segment-builder.js";
+import { buildSegment } from "./segment-builder.js";
 import { SegmentBytes } from "./segment-bytes.js";
 import { Segment } from "./segment.js";
 import type { ShardView } from "./shard-view.js";
 
-/** The segments of consecutive rows. */
+/** Consecutive rows, which have one segment unless they only remove documents. */
 interface Run {
   readonly startKey: number;
   /** The share of a block that the rows fill. */
@@ -80,23 +80,20 @@ export class RecentSegments {
     const startKey = this.#endKey;
     for (let key = firstNewKey - 1; key >= startKey; key--) pages.unshift(view.recent.page(key));
     // Removed documents stay, so that all threads compute the same scores.
-    const built = buildSegments(
-      pages.map((page) => ({ page, documents: page.documents() })),
+    const { segment: built, rest } = buildSegment(
+      pages.map((page, at) => ({ page, documents: page.documents(), key: startKey + at })),
       mapping,
-      sizes,
+      { ...sizes, segmentCostBytesMax: Math.min(sizes.segmentCostBytesMax, recentStepBytesMax) },
     );
-    const segments = built.map(
+    const segments = (built === undefined ? [] : [built]).map(
       (one) =>
         new MarkedSegment(new Segment(SegmentBytes.inMemory(view.cache, bufferOf(one.bytes)), one)),
     );
     for (const number of view.recent.removed) markIn(segments, number);
-    this.#runs.push({
-      startKey,
-      share,
-      segments,
-      bytes: built.reduce((sum, one) => sum + one.bytes.length, 0),
-    });
-    this.#endKey = startKey + pages.length;
+    // A full segment must never be indexed again, or the next call would end at the same row.
+    if (rest !== undefined) share = 1;
+    this.#runs.push({ startKey, share, segments, bytes: built?.bytes.length ?? 0 });
+    this.#endKey = rest?.key ?? startKey + pages.length;
   }
 
   #dropLast(): void {

@@ -31,6 +31,7 @@ export interface SegmentHead extends FieldsHead {
 export interface SegmentFacts {
   readonly head: Span;
   readonly slotsCount: number;
+  /** All slots with a lower number are marked. It rises when a rewrite has moved the first ones. */
   readonly firstNumber: number;
   /** An estimate of the memory that building it needs. */
   readonly costBytes: number;
@@ -46,23 +47,26 @@ export interface KeptPage {
   readonly documents: readonly NumberedDocument[];
 }
 
-/** Begins another segment whenever one is full. */
-export function buildSegments(
-  pages: Iterable<KeptPage>,
+export interface BuildResult<Kept> {
+  /** Undefined if the pages have no documents. */
+  readonly segment: BuiltSegment | undefined;
+  /** The first page for which the segment had no space. */
+  readonly rest: Kept | undefined;
+}
+
+/** Builds at most one segment, which limits the time and the memory of a call. */
+export function buildSegment<Kept extends KeptPage>(
+  pages: Iterable<Kept>,
   mapping: Mapping,
   sizes: BlockSizes,
-): BuiltSegment[] {
-  const segments: BuiltSegment[] = [];
+): BuildResult<Kept> {
   let builder: SegmentBuilder | undefined;
   for (const kept of pages) {
     if (kept.documents.length === 0) continue;
-    if (builder?.hasSpaceFor(kept) === false) {
-      segments.push(builder.finish());
-      builder = undefined;
-    }
+    if (builder?.hasSpaceFor(kept) === false) return { segment: builder.finish(), rest: kept };
     (builder ??= new SegmentBuilder(mapping, sizes)).add(kept);
   }
-  return builder === undefined ? segments : [...segments, builder.finish()];
+  return { segment: builder?.finish(), rest: undefined };
 }
 
 class SegmentBuilder {
@@ -83,7 +87,7 @@ class SegmentBuilder {
 
   constructor(mapping: Mapping, sizes: BlockSizes) {
     this.#sizes = sizes;
-    this.#fields = new FieldsBuilder(mapping, this.#cost);
+    this.#fields = new FieldsBuilder(mapping, this.#cost, sizes.outsidePathsMax);
   }
 
   hasSpaceFor({ documents }: KeptPage): boolean {

@@ -2,182 +2,168 @@
  * The columns of a segment under the current mapping. A stored column counts only if it has the
  * signature that this mapping would give it. Other columns are derived from the sources.
  */
-import { Buffer } from "node:buffer";
-import { assertDefined } from "../../../common/base/assert.js";
-import { parseJson } from "../../../common/base/exact-number.js";
-import { ignoredColumn, indexersOf } from "../fields/indexers.js";
-import { keyOfText, type KeyRange, keysWithStart, onlyKey, textOfKey } from "../fields/keys.js";
-import { hasMembers, isWithin, type Mapping, parentsOf } from "../fields/mapping.js";
+import type { Steps } from "../../../common/base/steps.js";
+import { columnIdOf, ignoredColumn, indexersOf } from "../fields/indexers.js";
+import type { Mapping } from "../fields/mapping.js";
 import type { ColumnName } from "../fields/rule.js";
-import { parsedSourceOf } from "./body.js";
-import { ByteWriter } from "./bytes.js";
-import { Dictionary } from "./dictionary.js";
-import {
-  FieldsBuilder,
-  type FieldsHead,
-  type Sample,
-  type StoredColumn,
-} from "./fields-builder.js";
-import { SegmentBytes } from "./segment-bytes.js";
+import { SourceWalker } from "../fields/source-walker.js";
+import { derivingBytesMax } from "../limits.js";
+import { PendingColumnError } from "../request-error.js";
+import type { Cost } from "./collections.js";
+import { type ColumnScope, scopeOfName, scopeWithin } from "./column-scopes.js";
+import { ColumnsBuilder, type DerivedColumns } from "./columns-builder.js";
+import { type OutsideValues, outsideValuesOf } from "./outside-values.js";
+import { allPaths } from "./samples.js";
 import type { Segment } from "./segment.js";
-import { Signatures } from "./signatures.js";
-import { Column, type ColumnHead } from "./value-column.js";
+import { sourcesIn } from "./sources.js";
+import { type Needed, neededColumns } from "./stored-columns.js";
+import { subsetColumnOf } from "./string-subsets.js";
+import { type UnmappedPaths, unmappedPathsIn } from "./unmapped-paths.js";
+import { Column } from "./value-column.js";
 
-/** A segment, or the columns that were derived from it. */
-interface Fields {
-  readonly bytes: SegmentBytes;
-  readonly head: FieldsHead;
+/** The work on some columns. */
+interface Request {
+  readonly name: string;
+  /** Identifies the scope in the cache. */
+  readonly key: string;
+  readonly scope: () => ColumnScope;
 }
 
-interface Needed extends ColumnName {
-  /** Undefined if the stored column is outdated. */
-  readonly head: ColumnHead | undefined;
-}
-
-const allPaths = [keysWithStart("")];
 const bytesPerColumn = 600;
+/** After this share of the limit, the size of a whole derived column is estimated. */
+const sampledShare = 1 / 8;
+const tooLarge: DerivedColumns = { columns: new Map(), memoryBytes: 0 };
 
 export class SegmentFields {
-  readonly #segment: Segment;
-  readonly #mapping: Mapping;
-  readonly #checkTime: () => void;
+  readonly segment: Segment;
+  readonly mapping: Mapping;
+  readonly checkTime: () => void;
   /** A query asks for the same column for each of its words. */
   #last: (ColumnName & { readonly column: Column | undefined }) | undefined;
 
   constructor(segment: Segment, mapping: Mapping, checkTime: () => void) {
-    this.#segment = segment;
-    this.#mapping = mapping;
-    this.#checkTime = checkTime;
+    this.segment = segment;
+    this.mapping = mapping;
+    this.checkTime = checkTime;
   }
 
-  /** Returns undefined for an empty column. */
-  column({ name, kind }: ColumnName): Column | undefined {
+  /** Returns undefined for an empty column. @throws PendingColumnError */
+  column({ name, kind, subset }: ColumnName): Column | undefined {
+    if (subset !== undefined) return subsetColumnOf(this, { name, kind }, subset);
     if (this.#last?.name === name && this.#last.kind === kind) return this.#last.column;
-    const [column] = this.#columns(name, (one) => one.kind === kind && one.name === name);
+    const request = this.#requestFor(name);
+    const needed = this.#needed(request)?.filter((one) => one.kind === kind);
+    const stored = this.#stored(needed);
     // A derived column is large, so only the cache may keep it.
-    if (column?.bytes === this.#segment.bytes) this.#last = { name, kind, column };
-    return column;
+    if (stored === undefined) return this.#derived(request).get(columnIdOf({ name, kind }));
+    this.#last = { name, kind, column: stored[0] };
+    return stored[0];
   }
 
-  /** Returns the columns of a field and of the fields in it. */
-  columnsWithin(name: string): Column[] {
-    return this.#columns(name, () => true);
+  /** Returns the columns of a field and of the fields in it. @throws PendingColumnError */
+  columnsWithin(name: string, skipsOutside = false): Column[] {
+    const key = `${skipsOutside ? "mapped" : "within"} ${this.mapping.digest}${name}`;
+    const request = { name, key, scope: () => scopeWithin(this.mapping, name, skipsOutside) };
+    return this.#stored(this.#needed(request)) ?? [...this.#derived(request).values()];
   }
 
-  /** False if no document has a value that its field ignores. Derives nothing. */
+  unmappedPaths(): UnmappedPaths {
+    const { segment, mapping, checkTime } = this;
+    return segment.bytes.derived(`unmapped ${mapping.digest}`, checkTime, () =>
+      unmappedPathsIn(segment, mapping),
+    );
+  }
+
+  outsideValues(): OutsideValues {
+    const { segment, mapping, checkTime } = this;
+    return segment.bytes.derived(`outside ${mapping.digest}`, checkTime, (cost) =>
+      outsideValuesOf(segment, mapping, cost),
+    );
+  }
+
+  /** False if no document has a value that its field ignores. Reads no source. */
   mayIgnoreValues(): boolean {
-    return this.#neededFor(this.#segment, ignoredColumn.name)?.length !== 0;
+    if (this.#mayIgnoreOutside()) return true;
+    return this.#needed(this.#requestFor(ignoredColumn.name))?.length !== 0;
   }
 
-  isCurrent(): boolean {
-    const needed = this.#needed(this.#segment, allPaths, () => true);
-    return needed?.every(({ head }) => head !== undefined) === true;
+  /** True if a rewrite would not help, which it does not for the paths outside the mapping. */
+  isCurrent(checkTime: () => void = this.checkTime): boolean {
+    const { segment, mapping } = this;
+    const skipsIgnored = new SegmentFields(segment, mapping, checkTime).#mayIgnoreOutside();
+    const scope: ColumnScope = {
+      ranges: allPaths,
+      includes: (path) => !mapping.isOutside(path),
+      isWanted: ({ name }) => !skipsIgnored || name !== ignoredColumn.name,
+    };
+    return this.#stored(neededColumns(segment, mapping, scope, checkTime)) !== undefined;
   }
 
-  #columns(name: string, isWanted: (column: ColumnName) => boolean): Column[] {
-    let fields: Fields = this.#segment;
-    let needed = this.#neededFor(fields, name)?.filter(isWanted);
-    if (needed === undefined || needed.some(({ head }) => head === undefined)) {
-      fields = this.#derived(name);
-      needed = this.#neededFor(fields, name)?.filter(isWanted);
-    }
-    const text = "derived columns are current";
-    return assertDefined(needed, text).map(
-      ({ head }) => new Column(fields.bytes, assertDefined(head, text)),
+  #mayIgnoreOutside(): boolean {
+    return this.mapping.hasCustomAnalyzers && this.unmappedPaths().outside.length > 0;
+  }
+
+  #requestFor(name: string): Request {
+    const key = `named ${this.mapping.digest}${name}`;
+    return { name, key, scope: () => scopeOfName(this.mapping, name) };
+  }
+
+  #needed({ key, scope }: Request): readonly Needed[] | undefined {
+    const { segment, mapping, checkTime } = this;
+    const bytesOf = (needed: Needed[] = []): number => key.length + bytesPerColumn * needed.length;
+    return segment.bytes.get(
+      key,
+      () => neededColumns(segment, mapping, scope(), checkTime),
+      bytesOf,
     );
   }
 
-  #neededFor(fields: Fields, name: string): readonly Needed[] | undefined {
-    const load = (): Needed[] | undefined => {
-      const ranges = this.#sourcesOf(name)?.flatMap((source) => [
-        ...[...parentsOf(source), source].map((path) => onlyKey(keyOfText(path))),
-        keysWithStart(keyOfText(`${source}.`)),
-      ]);
-      return this.#needed(fields, ranges ?? allPaths, (column) => isWithin(column.name, name));
-    };
-    const bytesOf = (needed: Needed[] = []): number => name.length + bytesPerColumn * needed.length;
-    return fields.bytes.get(this.#mapping.digest + name, load, bytesOf);
+  /** Returns undefined unless the segment has all these columns. */
+  #stored(needed: readonly Needed[] | undefined): Column[] | undefined {
+    const heads = needed?.map(({ head }) => head);
+    if (heads?.every((head) => head !== undefined) !== true) return undefined;
+    return heads.map((head) => new Column(this.segment.bytes, head));
   }
 
-  /** Omits empty columns. Returns undefined if even the list of paths is outdated. */
-  #needed(
-    fields: Fields,
-    ranges: readonly KeyRange[],
-    isWanted: (column: ColumnName) => boolean,
-  ): Needed[] | undefined {
-    const signatures = new Signatures();
-    for (const [path, samples] of pathsOf(fields, ranges)) {
-      this.#checkTime();
-      const wrongShape = hasMembers(this.#mapping.fieldAt(path)) ? "whole" : "object";
-      for (const [shape] of samples) {
-        if (shape === wrongShape) return undefined;
-        signatures.add(path, shape, indexersOf(this.#mapping, path, shape));
-      }
-    }
-    const columns = new Dictionary(fields.bytes, fields.head.columns);
-    const needed: Needed[] = [];
-    for (const { id, column, signature } of signatures.entries(isWanted)) {
-      const entry = columns.find(keyOfText(id));
-      const stored =
-        entry && (JSON.parse(fields.bytes.read(entry.payload).toString()) as StoredColumn);
-      if (stored?.signature !== signature) needed.push({ ...column, head: undefined });
-      else if (stored.head !== undefined) needed.push({ ...column, head: stored.head });
-    }
-    return needed;
-  }
-
-  /** Only the paths at, around and in these ones give values to the field. Undefined means all. */
-  #sourcesOf(name: string): string[] | undefined {
-    if (name === ignoredColumn.name) return undefined;
-    const copied = this.#mapping.copied.filter(({ copyTargets }) =>
-      copyTargets.some((target) => areRelated(target, name)),
+  #derived(request: Request): DerivedColumns["columns"] {
+    const derived = this.segment.bytes.derived(`derived ${request.key}`, this.checkTime, (cost) =>
+      this.#derive(request, cost),
     );
-    return [name, ...copied.map((rule) => rule.name)];
+    if (derived === tooLarge) throw new PendingColumnError(request.name);
+    return derived.columns;
   }
 
-  #derived(name: string): Fields {
-    const { bytes, facts } = this.#segment;
-    const derive = (): Fields & { readonly length: number } => {
-      const sources = this.#sourcesOf(name);
-      const includes = (path: string): boolean =>
-        sources?.some((one) => areRelated(one, path)) ?? true;
-      const builder = new FieldsBuilder(this.#mapping, { bytes: 0 }, includes);
-      for (const { page, firstSlot } of this.#segment.pages()) {
-        this.#checkTime();
-        for (const [at, { body }] of page.documents().entries()) {
-          if (body !== undefined) builder.add(firstSlot + at, parsedSourceOf(body));
-        }
+  /** The steps can outlive this search, so they must not check its time. */
+  *#derive({ name, scope }: Request, cost: Cost): Steps<DerivedColumns> {
+    const { segment, mapping } = this;
+    const { slotsCount } = segment.facts;
+    const { isWanted, includes } = scope();
+    const builder = new ColumnsBuilder(cost, isWanted);
+    const walker = new SourceWalker(
+      mapping,
+      (path, shape) => builder.receiverOf(indexersOf(mapping, path, shape)),
+      includes,
+    );
+    let awaitsRewrite: boolean | undefined;
+    for (const [slot, source] of sourcesIn(segment, keysFor(mapping, name))) {
+      builder.slot = slot;
+      if (source !== undefined) walker.walk(source);
+      const estimatedBytes = (cost.bytes * slotsCount) / (slot + 1);
+      if (cost.bytes > sampledShare * derivingBytesMax && estimatedBytes > derivingBytesMax) {
+        if ((awaitsRewrite ??= !this.isCurrent(() => undefined))) return tooLarge;
       }
-      const writer = new ByteWriter();
-      const head = builder.write(writer, facts.slotsCount);
-      const { length } = writer;
-      return {
-        head,
-        length,
-        bytes: SegmentBytes.inMemory(bytes.cache, Buffer.from(writer.written)),
-      };
-    };
-    return bytes.get(`derived ${this.#mapping.digest}${name}`, derive, ({ length }) => length);
-  }
-}
-
-/** Yields each path in these ranges once, with its samples. */
-export function* pathsOf(
-  { bytes, head }: Fields,
-  ranges: readonly KeyRange[] = allPaths,
-): Generator<readonly [string, readonly Sample[]]> {
-  const paths = new Dictionary(bytes, head.paths);
-  let ordinal = 0;
-  for (const [start, end] of ranges
-    .map((range) => paths.ordinalsOf(range))
-    .sort(([a], [b]) => a - b)) {
-    for (ordinal = Math.max(ordinal, start); ordinal < end; ordinal++) {
-      const samples = parseJson(bytes.read(paths.entryAt(ordinal).payload).toString());
-      yield [textOfKey(paths.keyAt(ordinal)), samples as Sample[]];
+      yield;
     }
+    return builder.inMemory(segment.bytes.cache, slotsCount);
   }
 }
 
-function areRelated(one: string, other: string): boolean {
-  return isWithin(one, other) || isWithin(other, one);
+/** A source gives values to a name outside the mapping only if it has one of these keys. */
+function keysFor(mapping: Mapping, name: string): string[] | undefined {
+  if (!mapping.isOutside(name) || mapping.copied.length > 0 || name === ignoredColumn.name)
+    return undefined;
+  const parts = name.split(".");
+  // The last parts can name a multi-field. Only a template gives it another name than `keyword`.
+  if (mapping.guesses.hasTemplates) return parts.slice(-3);
+  return parts.slice(parts.at(-1) === "keyword" ? -2 : -1);
 }

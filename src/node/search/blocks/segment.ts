@@ -86,6 +86,19 @@ export class Segment {
     }
   }
 
+  /** Selects evenly spaced bytes. Returns the first slots of their pages, and how many each has. */
+  pagesByBytes(count: number): Map<number, number> {
+    const { slotEnds, byteEnds } = this.#pageTable;
+    const counts = new Map<number, number>();
+    for (let sample = 0; sample < count; sample++) {
+      const byte = ((sample + 0.5) / count) * (byteEnds.at(-1) ?? 0);
+      const page = firstNotBefore(byteEnds.length, (at) => (byteEnds[at] ?? 0) <= byte);
+      const slot = startAt(slotEnds, page);
+      counts.set(slot, (counts.get(slot) ?? 0) + 1);
+    }
+    return counts;
+  }
+
   get #numbers(): Dictionary {
     return new Dictionary(this.bytes, this.head.numbers);
   }

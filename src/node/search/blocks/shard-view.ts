@@ -75,7 +75,9 @@ function markedSegmentOf(
   known: Segment | undefined,
 ): MarkedSegment {
   const { extent, marks, marksCount } = facts;
-  const segment =
-    known ?? new Segment(new SegmentBytes(cache, (span) => reader.read(extent, span)), facts);
+  const isSame = known?.facts.firstNumber === facts.firstNumber;
+  const segment = isSame
+    ? known
+    : new Segment(new SegmentBytes(cache, (span) => reader.read(extent, span)), facts);
   return new MarkedSegment(segment, marksCount, () => marks && reader.read(marks));
 }

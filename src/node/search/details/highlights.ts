@@ -79,7 +79,8 @@ function matchingFragmentsOf(
   budget: DetailsBudget,
 ): Fragment[] {
   const phrases = field.phrases.filter(
-    ({ column }) => !field.requiresFieldMatch || column.name === rule.name,
+    ({ column, standsFor }) =>
+      !field.requiresFieldMatch || (standsFor?.(rule) ?? column.name === rule.name),
   );
   if (phrases.length === 0) return [];
   requireShort(offset + text.length, rule, field);

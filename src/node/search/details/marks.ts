@@ -1,7 +1,7 @@
 /** Finds the words of a text that match the words and phrases of a query. */
 import { type Key, keyAfter, keyOfText, type KeyRange } from "../fields/keys.js";
 import type { ColumnName, Rule } from "../fields/rule.js";
-import type { Clause, WordsLeaf } from "../queries/leaves.js";
+import type { Clause, OutsideLeaf, WordsLeaf } from "../queries/leaves.js";
 import { invalidValue } from "../request-error.js";
 import type { OnWord } from "../words/analyzers.js";
 import type { DetailsBudget } from "./details-budget.js";
@@ -25,6 +25,8 @@ interface PhraseWord {
 /** A single word counts as a phrase, too. */
 export interface Phrase {
   readonly column: ColumnName;
+  /** Set if the column is a stand-in. True for the fields that it stands for. */
+  readonly standsFor?: (field: ColumnName) => boolean;
   readonly words: readonly PhraseWord[];
   readonly slop: number;
 }
@@ -42,6 +44,7 @@ export function phrasesOf(clause: Clause): Phrase[] {
     return [...clause.must, ...clause.filter, ...clause.should].flatMap(phrasesOf);
   }
   if (clause.is === "best") return clause.clauses.flatMap(phrasesOf);
+  if (clause.is === "outside") return phrasesOf(clause.clause).map((one) => forPaths(one, clause));
   if ("clause" in clause) return phrasesOf(clause.clause);
   if (!("column" in clause) || !["text", "keyword"].includes(clause.column.kind)) return [];
   const single = (accepts: PhraseWord["accepts"]): Phrase[] => [
@@ -62,6 +65,15 @@ export function phrasesOf(clause: Clause): Phrase[] {
     case "present":
       return [];
   }
+}
+
+function forPaths(phrase: Phrase, { acceptsPath }: OutsideLeaf): Phrase {
+  const end = /\..*/s.exec(phrase.column.name)?.[0] ?? "";
+  const standsFor = ({ name, kind }: ColumnName): boolean =>
+    kind === phrase.column.kind &&
+    name.endsWith(end) &&
+    acceptsPath(name.slice(0, name.length - end.length));
+  return { ...phrase, standsFor };
 }
 
 function phraseOf(leaf: WordsLeaf, acceptsLast?: PhraseWord["accepts"]): Phrase {

@@ -2,12 +2,11 @@
 import { isJsonObject, type JsonObject } from "../../../common/base/canonical-json.js";
 import { defaultText } from "../fields/guesses.js";
 import type { Key } from "../fields/keys.js";
-import { type Mapping, withMultiFields } from "../fields/mapping.js";
+import { isUnmapped, type Mapping, withMultiFields } from "../fields/mapping.js";
 import { type Rule, textOf } from "../fields/rule.js";
 import { isScalar, type Scalar } from "../fields/scalars.js";
 import { SourceWalker } from "../fields/source-walker.js";
 import { keyOf } from "../fields/values.js";
-import { isUnmapped } from "../queries/targets.js";
 import { invalidValue } from "../request-error.js";
 import type { DetailsBudget } from "./details-budget.js";
 import type { FieldPattern } from "./field-patterns.js";

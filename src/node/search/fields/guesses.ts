@@ -14,9 +14,10 @@ export interface Detected {
   readonly format?: string;
 }
 
+export const defaultKeywordLengthMax = 256;
 export const defaultText: JsonObject = {
   type: "text",
-  fields: { keyword: { type: "keyword", ignore_above: 256 } },
+  fields: { keyword: { type: "keyword", ignore_above: defaultKeywordLengthMax } },
 };
 
 const defaultFormats = [defaultDateFormat, "yyyy/MM/dd HH:mm:ss||yyyy/MM/dd||epoch_millis"];
@@ -57,6 +58,10 @@ export class Guesses {
     }
     const format = this.dateFormats.find((one) => dateFormatOf(one)?.parse(text) !== undefined);
     return format === undefined ? { type: "string" } : { type: "date", format };
+  }
+
+  get hasTemplates(): boolean {
+    return this.#templates.length > 0;
   }
 
   hasTemplate(name: string, { type }: Detected): boolean {

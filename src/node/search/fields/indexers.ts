@@ -92,7 +92,11 @@ function fallbacksOf(mapping: Mapping, { name, kind, isGuessed }: Rule, shape: S
 }
 
 /** Of several rules for one column, the first one counts. */
-function distinctIndexersOf(mapping: Mapping, rules: readonly Rule[], shape: Shape): Indexer[] {
+export function distinctIndexersOf(
+  mapping: Mapping,
+  rules: readonly Rule[],
+  shape: Shape,
+): Indexer[] {
   const indexers = new Map<string, Indexer>();
   for (const rule of rules.flatMap(withMultiFields)) {
     const id = columnIdOf(rule);

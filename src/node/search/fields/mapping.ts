@@ -35,17 +35,24 @@ export class Mapping {
   readonly copied: Rule[] = [];
   /** The fields that exist in documents without a value: aliases and constants. */
   readonly implied: Rule[] = [];
+  /** Outside the mapping, only n-grams cause ignored values, and they need a custom analyzer. */
+  readonly hasCustomAnalyzers: boolean;
   readonly #context: RuleContext;
   /** The root has an empty name. */
   readonly #fields = new Map<string, Field>();
   readonly #multiFields = new Map<string, Rule>();
   readonly #copyTargets = new Map<string, readonly string[]>();
+  /** The targets of `copy_to`, and the objects around them. */
+  readonly #copiedTo = new Set<string>();
 
   constructor(rules: IndexRules) {
     const { mapping, settings, createdFormat } = rules;
     this.rules = rules;
     this.digest = digestOf(JSON.stringify([mapping, settings, createdFormat]));
     this.guesses = new Guesses(mapping);
+    this.hasCustomAnalyzers = Object.keys(settings).some((key) =>
+      key.startsWith("index.analysis."),
+    );
     this.#context = {
       settings,
       analyzers: new Analyzers(settings),
@@ -84,10 +91,25 @@ export class Mapping {
     return hasMembers(around) ? { is: "unmapped", parent } : around;
   }
 
+  /**
+   * True if the path is searchable, but the mapping does not mention it. Documents can have any
+   * number of such paths, so no work may depend on all of them having columns.
+   */
+  isOutside(path: string): boolean {
+    if (this.#multiFields.has(path) || this.#copiedTo.has(path)) return false;
+    return this.fieldAt(path).is === "unmapped";
+  }
+
   /** Returns the names of all fields with values, including multi-fields and aliases. */
   valueNames(): string[] {
     const fields = [...this.#fields].filter(([, field]) => field.is === "value");
     return [...fields, ...this.#multiFields].map(([name]) => name);
+  }
+
+  /** Returns the targets of `copy_to` that the mapping has no type for. */
+  unmappedCopyTargets(): string[] {
+    const targets = new Set(this.copied.flatMap(({ copyTargets }) => copyTargets));
+    return [...targets].filter((name) => isUnmapped(this.fieldAt(name)));
   }
 
   copyTargetsOf(path: string): readonly string[] {
@@ -152,6 +174,9 @@ export class Mapping {
   #addCopied(rule: Rule): void {
     this.copied.push(rule);
     this.#copyTargets.set(rule.name, rule.copyTargets);
+    for (const target of rule.copyTargets) {
+      for (const name of [...parentsOf(target), target]) this.#copiedTo.add(name);
+    }
   }
 
   #addRule(rule: Rule): void {
@@ -166,6 +191,11 @@ export function hasMembers(field: Field): boolean {
   if (field.is !== "value") return field.is !== "stored" || field.hasCopiedMembers === true;
   const { isGuessed, kind } = field.rule;
   return isGuessed && kind !== "flat" && kind !== "other";
+}
+
+/** True if the mapping has no type for a value at this field. */
+export function isUnmapped(field: Field): boolean {
+  return field.is === "unmapped" || (field.is === "object" && field.isGuessed);
 }
 
 export function isStrict(field: Field): boolean {

@@ -20,10 +20,19 @@ export type Kind =
 export interface ColumnName {
   readonly name: string;
   readonly kind: Kind;
+  /** If set, the column has only some of the strings of a guessed field. No segment stores it. */
+  readonly subset?: Subset;
+}
+
+export interface Subset {
+  /** A guessed number, date or address. */
+  readonly field: Rule;
+  /** `digits` are the strings that fit a number. An unmapped path stores them only as text. */
+  readonly is: "misfits" | "digits";
 }
 
 const typesOfKinds: readonly (readonly [Kind, string])[] = [
-  ["text", "text match_only_text"],
+  ["text", "text match_only_text search_as_you_type"],
   ["keyword", "keyword wildcard constant_keyword"],
   ["number", "long integer short byte unsigned_long double float half_float scaled_float"],
   ["date", "date"],
@@ -89,8 +98,10 @@ export function ruleOf(
     coerces: (context.isConverted ? textOf(json["coerce"]) : option("coerce")) !== "false",
     ignoresMalformed: option("ignore_malformed") === "true",
     ignoresAllMisfits:
-      context.settings["index.mapping.ignore_malformed"] === "true" &&
-      option("ignore_malformed") === "true",
+      // Release 0.7 only stored this type, and so accepted any value.
+      type === "search_as_you_type" ||
+      (context.settings["index.mapping.ignore_malformed"] === "true" &&
+        option("ignore_malformed") === "true"),
     lengthMax: Number(textOf(json["ignore_above"]) ?? Infinity),
     nullValue: isScalar(json["null_value"]) ? json["null_value"] : undefined,
     multiFields: membersOf(json["fields"]).map(([key, field]) =>

@@ -93,14 +93,10 @@ export function ignoredFieldsFinder(mapping: Mapping): (source: JsonObject) => s
       }
     };
   };
-  // Outside the mapping, only n-grams cause ignored values, and they need a custom analyzer.
-  const hasAnalyzers = Object.keys(mapping.rules.settings).some((key) =>
-    key.startsWith("index.analysis."),
-  );
   const walker = new SourceWalker(
     mapping,
     receiverOf,
-    (path) => hasAnalyzers || mapping.fieldAt(path).is !== "unmapped",
+    (path) => mapping.hasCustomAnalyzers || mapping.fieldAt(path).is !== "unmapped",
   );
   return (source) => {
     names.clear();

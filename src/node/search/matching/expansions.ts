@@ -2,6 +2,7 @@
 import type { Dictionary } from "../blocks/dictionary.js";
 import { afterAllKeys, type Key, keysWithStart } from "../fields/keys.js";
 import type { FuzzyLeaf, PhrasePrefixLeaf } from "../queries/leaves.js";
+import { wordExpansionsMax } from "../queries/limits.js";
 import type { Part } from "./plan.js";
 
 type SimilarKey = readonly [key: Key, similarity: number];
@@ -15,7 +16,7 @@ export function similarKeysOf(leaf: FuzzyLeaf, parts: readonly Part[]): SimilarK
     const found = new Map([...best, ...similarKeysIn(part, column.keys, leaf)]);
     best = [...found]
       .sort((one, other) => other[1] - one[1] || (one[0] < other[0] ? -1 : 1))
-      .slice(0, leaf.expansionsMax);
+      .slice(0, countMaxOf(leaf, parts));
   }
   return best;
 }
@@ -41,9 +42,16 @@ export function completionsOf(leaf: PhrasePrefixLeaf, parts: readonly Part[]): K
     for (const prefix of leaf.phrase.words.at(-1)?.keys ?? []) {
       checkTime();
       const [start, end] = keys.ordinalsOf(keysWithStart(prefix));
-      const last = Math.min(end, start + leaf.expansionsMax);
+      const last = Math.min(end, start + countMaxOf(leaf, parts));
       for (let ordinal = start; ordinal < last; ordinal++) found.add(keys.keyAt(ordinal));
     }
   }
-  return [...found].sort().slice(0, leaf.expansionsMax);
+  return [...found].sort().slice(0, countMaxOf(leaf, parts));
+}
+
+function countMaxOf(
+  { expansionsMax }: FuzzyLeaf | PhrasePrefixLeaf,
+  [part]: readonly Part[],
+): number {
+  return part?.expandsAll === true ? wordExpansionsMax : expansionsMax;
 }

@@ -9,7 +9,7 @@ import { patternFilter, presenceFilter, valuesFilter, wordsFilter } from "./key-
 import { constantPlan, type Filter, type Part, type Plan } from "./plan.js";
 import { wordsMatcher } from "./words-matcher.js";
 
-type FieldLeaf = Exclude<Leaf, { is: "named" }>;
+type FieldLeaf = Exclude<Leaf, { is: "named" | "outside" }>;
 
 export function leafPlanOf(leaf: FieldLeaf, parts: readonly Part[], boost: number): Plan {
   if (leaf.is === "fuzzy") return fuzzyPlan(leaf, parts, boost);
@@ -69,7 +69,8 @@ function filterOf(
   leaf: Exclude<FieldLeaf, WordsLeaf | FuzzyLeaf | PhrasePrefixLeaf>,
   part: Part,
 ): Filter | undefined {
-  if (leaf.is === "exists") return presenceFilter(part, part.fields.columnsWithin(leaf.name));
+  if (leaf.is === "exists")
+    return presenceFilter(part, part.fields.columnsWithin(leaf.name, leaf.skipsOutside));
   const column = part.fields.column(leaf.column);
   if (column === undefined) return undefined;
   if (leaf.is === "present") return presenceFilter(part, [column]);

@@ -3,11 +3,18 @@ import type { MarkedSegment } from "../blocks/marked-segment.js";
 import type { SegmentFields } from "../blocks/segment-fields.js";
 import type { Slots } from "./slots.js";
 
+export type PartColumns = Pick<
+  SegmentFields,
+  "column" | "columnsWithin" | "mayIgnoreValues" | "unmappedPaths" | "outsideValues"
+>;
+
 /** A segment during one search. */
 export interface Part {
   readonly marked: MarkedSegment;
-  readonly fields: SegmentFields;
+  readonly fields: PartColumns;
   readonly slotsCount: number;
+  /** True if a column has the keys of many fields, so `max_expansions` would lose hits. */
+  readonly expandsAll?: boolean;
   /** @throws RequestError after the time limit */
   readonly checkTime: () => void;
 }

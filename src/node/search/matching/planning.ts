@@ -6,6 +6,7 @@ import { invalidValue } from "../request-error.js";
 import { bestPlan, boolPlan } from "./combined-plans.js";
 import { valuesFilter } from "./key-filters.js";
 import { leafPlanOf } from "./leaf-plans.js";
+import { outsidePlan } from "./outside-plan.js";
 import { constantPlan, everything, type Part, type Plan } from "./plan.js";
 
 /** Keeps the product of nested boosts, and so each score, within the range of a float. */
@@ -38,6 +39,8 @@ export function planOf(clause: Clause, parts: readonly Part[], boost: number): P
       return bestPlan(plansOf(clause.clauses, boost), clause.tieBreaker);
     case "named":
       return planOf(clause.clause, parts, boost);
+    case "outside":
+      return outsidePlan(clause, parts, boost, (pairs) => planOf(clause.clause, [pairs], 0));
     case "boosted":
       return planOf(clause.clause, parts, Math.min(boost * clause.boost, boostMax));
     case "constant": {

@@ -14,7 +14,7 @@ import { parseFilteredQuery, parseQuery } from "../queries/parse-query.js";
 import { afterKeysOf, type SortKey, sortKeysOf, sortValueOf } from "../queries/sort-keys.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
 import { listOf } from "../queries/syntax.js";
-import type { QueryContext } from "../queries/targets.js";
+import type { QueryContext, UnmappedFields } from "../queries/targets.js";
 import { boolPlan } from "./combined-plans.js";
 import { type HitOptions, hitsOf } from "./hits.js";
 import { valuesFilter } from "./key-filters.js";
@@ -25,7 +25,7 @@ import { planOf } from "./planning.js";
 import { withScratch } from "./scratch.js";
 import { allSlots, type Slots } from "./slots.js";
 import { type Candidate, TopHits } from "./top-hits.js";
-import { unmappedPathsOf } from "./unmapped-paths.js";
+import { unmappedFieldsOf } from "./unmapped-fields.js";
 
 const sampledShare = 1 / 8;
 
@@ -34,6 +34,8 @@ export interface SearchedShard {
   readonly documentsCount: number;
   readonly mapping: Mapping;
   readonly nowMs: number;
+  /** As in the sizes of blocks. */
+  readonly outsidePathsMax: number;
   /** @throws RequestError after the time limit */
   readonly checkTime: () => void;
 }
@@ -52,8 +54,9 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
   const { query = { match_all: {} }, filters = [] } = request;
   const parts = shard.segments.map((marked) => partOf(marked, shard));
   const hasValues = (name: ColumnName): boolean => parts.some((part) => hasValuesIn(part, name));
-  const unmappedPaths = (): string[] => unmappedPathsOf(parts, mapping);
-  const context = { mapping, nowMs, hasValues, unmappedPaths, indexName: request.indexName };
+  let known: UnmappedFields | undefined;
+  const unmapped = (): UnmappedFields => (known ??= unmappedFieldsOf(parts, shard.outsidePathsMax));
+  const context = { mapping, nowMs, hasValues, unmapped, indexName: request.indexName };
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
   const search = { shard, parts, context, clause };
   if (request.aggregations === undefined) return findHits(search, request);

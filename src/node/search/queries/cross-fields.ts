@@ -6,12 +6,19 @@ import { leniently } from "./field-lists.js";
 import type { Clause } from "./leaves.js";
 import { combined, type RuleClauses, wordsOf } from "./rule-clauses.js";
 
+/** Decides if a query also searches the words of strings that fit a guessed number or date. */
+export type Comparing = "exact" | "match" | "pattern";
+
 /** The columns of the fields of one index. */
 export interface Columns {
   /** Returns undefined for a name without values. */
   readonly clausesOf: (name: string) => RuleClauses | undefined;
   /** Calls `build` for each column of the field, and counts the result. */
-  readonly onField: (name: string, build: (clauses: RuleClauses) => Clause) => Clause;
+  readonly onField: (
+    name: string,
+    comparing: Comparing,
+    build: (clauses: RuleClauses) => Clause,
+  ) => Clause;
 }
 
 export function acrossFields(
@@ -30,7 +37,7 @@ export function acrossFields(
   const clauseOf = (group: ReadonlyMap<string, RuleClauses>): Clause => {
     const inAnyField = (build: (clauses: RuleClauses) => Clause): Clause => {
       const clauses = [...group.keys()].map((name) => {
-        const clause = leniently(isLenient, () => columns.onField(name, build));
+        const clause = leniently(isLenient, () => columns.onField(name, "match", build));
         return boosted(clause, boosts.get(name) ?? 1);
       });
       return bestWithWords(clauses, tieBreaker);

@@ -5,15 +5,18 @@ import { exactValueOf } from "../fields/values.js";
 import { invalidValue } from "../request-error.js";
 import type { Format2Queries } from "./clause.js";
 import { acrossFields, type Columns } from "./cross-fields.js";
-import { FieldNames } from "./field-names.js";
+import type { FieldNames } from "./field-names.js";
 import type { Leaf } from "./leaves.js";
 import { regexpLengthDefault } from "./limits.js";
 import type { QueryContext } from "./targets.js";
 import { TermPatterns } from "./term-patterns.js";
 
-export function format2QueriesOf(context: QueryContext, columns: Columns): Format2Queries<Leaf> {
+export function format2QueriesOf(
+  context: QueryContext,
+  names: FieldNames,
+  columns: Columns,
+): Format2Queries<Leaf> {
   const { settings } = context.mapping.rules;
-  const names = new FieldNames(context);
   const patterns = new TermPatterns();
   return {
     areStringsLenient: settings["index.query_string.lenient"] === "true",
@@ -28,9 +31,11 @@ export function format2QueriesOf(context: QueryContext, columns: Columns): Forma
       requireLength(text, Number(settings["index.max_regex_length"] ?? regexpLengthDefault));
     },
     pattern: (name, pattern, normalization) =>
-      columns.onField(name, (clauses) => clauses.pattern(pattern, patterns, normalization)),
+      columns.onField(name, pattern.type === "term" ? "exact" : "pattern", (clauses) =>
+        clauses.pattern(pattern, patterns, normalization),
+      ),
     fuzzy: (name, text, fuzziness, normalization) =>
-      columns.onField(name, (clauses) =>
+      columns.onField(name, "pattern", (clauses) =>
         clauses.fuzzy(clauses.normalized(text, normalization), fuzziness),
       ),
     normalizedBound(name, text, normalization) {

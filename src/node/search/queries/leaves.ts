@@ -73,7 +73,14 @@ interface NamedClause {
   readonly clause: Clause;
 }
 
-/** `keys`, `pattern`, `present` and `exists` have the score 1. Other scores come from BM25. */
+/** Matches a document if one of its paths outside the mapping matches a clause on stand-ins. */
+export interface OutsideLeaf {
+  readonly is: "outside";
+  readonly clause: Clause;
+  readonly acceptsPath: (path: string) => boolean;
+}
+
+/** `keys`, `pattern`, `present`, `exists` and `outside` have the score 1. Other scores come from BM25. */
 export type Leaf =
   | { readonly is: "keys"; readonly column: ColumnName; readonly ranges: readonly KeyRange[] }
   | KeywordLeaf
@@ -82,9 +89,10 @@ export type Leaf =
   | FuzzyLeaf
   | PhrasePrefixLeaf
   | NamedClause
+  | OutsideLeaf
   | { readonly is: "present"; readonly column: ColumnName }
   /** Matches a value of any kind in this field, or in a field inside it. */
-  | { readonly is: "exists"; readonly name: string };
+  | { readonly is: "exists"; readonly name: string; readonly skipsOutside?: boolean };
 
 export type Clause = Query<Leaf>;
 

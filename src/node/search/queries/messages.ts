@@ -4,7 +4,7 @@ import { parseJson, type ExactNumber } from "../../../common/base/exact-number.j
 import { textOf } from "../blocks/body.js";
 import { bufferOf } from "../blocks/bytes.js";
 import type { Kind } from "../fields/rule.js";
-import { hitsMax, resultBytesMax } from "../limits.js";
+import { resultBytesMax, shardHitsMax } from "../limits.js";
 import { invalidValue, type RequestError } from "../request-error.js";
 
 /** `query`, `sort` and `searchAfter` are in OpenSearch's format. The shard validates them. */
@@ -119,7 +119,13 @@ export type ShardResult =
       readonly isEmpty?: true;
     }
   /** The request is invalid, or it took too long. Then the type is `timeout_exception`. */
-  | { readonly kind: "rejected"; readonly type: string; readonly reason: string };
+  | {
+      readonly kind: "rejected";
+      readonly type: string;
+      readonly reason: string;
+      /** True if the same search will succeed after a rebuild that is under way. */
+      readonly isPending?: boolean;
+    };
 
 export function encodeRequest(request: ShardRequest): Uint8Array {
   return Buffer.from(JSON.stringify(request));
@@ -206,10 +212,20 @@ export function tooLarge(): RequestError {
   return invalidValue(`the hits have more than ${resultBytesMax} bytes; use a lower [size]`);
 }
 
-/** @throws RequestError */
-export function requireValidSize({ size }: ShardRequest): void {
-  if (Number.isInteger(size) && size >= 0 && size <= hitsMax) return;
+/**
+ * Runs a search within the limit for hits. A higher `size` is valid if the shard has fewer hits.
+ *
+ * @throws RequestError
+ */
+export function withLimitedHits(
+  request: ShardRequest,
+  search: (request: ShardRequest) => ShardResult,
+): ShardResult {
+  const { size } = request;
+  if (!Number.isInteger(size) || size < 0) throw invalidValue("from + size must not be negative");
+  const result = search({ ...request, size: Math.min(size, shardHitsMax + 1) });
+  if (result.kind !== "hits" || result.hits.length <= shardHitsMax) return result;
   throw invalidValue(
-    `from + size must be from 0 to ${hitsMax}; use [search_after] to get more hits`,
+    `a shard has more than ${shardHitsMax} of the hits; use a lower [size], and [search_after]`,
   );
 }

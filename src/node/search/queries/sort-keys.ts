@@ -17,7 +17,8 @@ import type { ShardRequest, SortValue } from "./messages.js";
 import { afterValuesOf, invalidAfterValue, shortFloatOf, unknownSortText } from "./sort-syntax.js";
 import { type SortOptions, sortOptionsOf } from "./sort-syntax.js";
 import { fieldError } from "./syntax.js";
-import { isUnmapped, type QueryContext, targetOf } from "./targets.js";
+import { isUnmapped } from "../fields/mapping.js";
+import { type QueryContext, targetOf } from "./targets.js";
 
 export interface SortKey extends SortOptions {
   /**

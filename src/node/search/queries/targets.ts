@@ -2,7 +2,7 @@
 import { defaultText, type Detected } from "../fields/guesses.js";
 import { flatStartOf, ignoredColumn } from "../fields/indexers.js";
 import type { Key } from "../fields/keys.js";
-import type { Field, Mapping } from "../fields/mapping.js";
+import { type Field, isUnmapped, type Mapping } from "../fields/mapping.js";
 import { type ColumnName, type Rule, textOf } from "../fields/rule.js";
 import { fieldNameLengthMax } from "../limits.js";
 import { fieldError } from "./syntax.js";
@@ -14,8 +14,17 @@ export interface QueryContext {
   readonly hasValues: (column: ColumnName) => boolean;
   /** The value of the field `_index`. */
   readonly indexName?: string | undefined;
-  /** Returns the paths in the documents that the mapping lacks. */
-  readonly unmappedPaths?: () => readonly string[];
+  readonly unmapped?: () => UnmappedFields;
+}
+
+/** The paths in the documents that the mapping has no type for. */
+export interface UnmappedFields {
+  /** A pattern finds each of these as a separate field. */
+  readonly names: readonly string[];
+  /** Empty unless many paths are outside the mapping. `names` then omits those. */
+  readonly standIns: readonly Rule[];
+  /** True if the stand-ins have a path that passes this test. */
+  readonly hasPath: (test: (path: string) => boolean) => boolean;
 }
 
 export interface Target {
@@ -52,11 +61,18 @@ export function targetOf(given: string, context: QueryContext): Target | undefin
     };
   }
   const rule = mapping.multiField(name) ?? ruleAt(name, field, context);
-  const problem = field.is === "stored" ? field.problem : rule?.problem;
+  const problem = rule === undefined ? problemAt(field) : rule.problem;
   if (problem !== undefined) {
     throw fieldError(`cannot search field [${name}]: searches do not support ${problem}`);
   }
   return rule && { rule, fallbacks: rule.isGuessed ? fallbacksOf(rule, context) : [] };
+}
+
+/** For a name without a rule. */
+function problemAt(field: Field): string | undefined {
+  if (field.is === "stored") return field.problem;
+  const hasShingles = field.is === "value" && field.rule.type === "search_as_you_type";
+  return hasShingles ? "the inner fields of the type [search_as_you_type]" : undefined;
 }
 
 /** Follows an alias. Returns undefined for a name that no field can have. */
@@ -68,10 +84,6 @@ export function realNameOf(given: string, mapping: Mapping): string | undefined 
   const field = mapping.fieldAt(given);
   const isAlias = field.is === "value" && field.rule.type === "alias" && field.rule.name === given;
   return isAlias ? textOf(field.rule.json["path"]) : given.toWellFormed();
-}
-
-export function isUnmapped(field: Field): boolean {
-  return field.is === "unmapped" || (field.is === "object" && field.isGuessed);
 }
 
 /** Without a mapping, the shard uses the first type of which it has a value. */

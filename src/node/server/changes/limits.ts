@@ -22,3 +22,7 @@ export const reportedFailuresCountMax = 100;
 /** Repetitions of work that an overloaded node has rejected. Each pause is twice the last one. */
 export const retriesCountMax = 8;
 export const firstRetryPauseMs = 250;
+
+/** Number of copies that one `_forcemerge` rewrites at the same time, and its wait for each. */
+export const expungedCopiesCountMax = 8;
+export const expungeMsMax: number = 6 * 3_600_000;

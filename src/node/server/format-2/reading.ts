@@ -4,13 +4,15 @@ import type { Root } from "../../search/blocks/layout.js";
 import { documentAt, documentsAfterId, placesOf } from "../../search/blocks/lookups.js";
 import { newFieldsIn } from "../../search/blocks/stored-fields.js";
 import type { Mapping } from "../../search/fields/mapping.js";
-import type { BlockSizes } from "../../search/limits.js";
+import { type BlockSizes, defaultBlockSizes } from "../../search/limits.js";
 import { searchSegments } from "../../search/matching/shard-search.js";
 import type { ShardRequest, ShardResult } from "../../search/queries/messages.js";
 import { timeoutError } from "../../search/queries/syntax.js";
+import { PendingColumnError } from "../../search/request-error.js";
 import { isCancelled } from "../database/cancellation.js";
 import type { Connection } from "../database/connection.js";
 import { monotonicMs } from "../database/deadline.js";
+import { requireUninterrupted } from "../database/interruption.js";
 import { sizeCacheForSearches, viewOf, withView } from "./views.js";
 
 export function read(
@@ -71,7 +73,15 @@ export function search(
     sizeCacheForSearches();
     const segments = recent.all(mapping, sizes, checkTime);
     const { documentsCount } = state.root;
-    return searchSegments({ segments, documentsCount, mapping, nowMs, checkTime }, request);
+    const { outsidePathsMax } = sizes;
+    const shard = { segments, documentsCount, mapping, nowMs, outsidePathsMax, checkTime };
+    try {
+      return searchSegments(shard, request);
+    } catch (error) {
+      // A pinned state keeps its segments.
+      if (!(error instanceof PendingColumnError) || pinned !== undefined) throw error;
+      return { kind: "rejected", type: error.type, reason: error.message, isPending: true };
+    }
   });
 }
 
@@ -83,22 +93,22 @@ export function searchNothing(
 ): ShardResult {
   const checkTime = timeCheckOf(request, untilMs);
   const { nowMs = Date.now() } = request;
-  return searchSegments({ segments: [], documentsCount: 0, mapping, nowMs, checkTime }, request);
+  const { outsidePathsMax } = defaultBlockSizes;
+  const shard = { segments: [], documentsCount: 0, mapping, nowMs, outsidePathsMax, checkTime };
+  return searchSegments(shard, request);
 }
 
 function timeCheckOf(request: ShardRequest, untilMs: number): () => void {
   // This clock is faster, but each thread has its own.
   const endMs = performance.now() + untilMs - monotonicMs();
   return () => {
+    requireUninterrupted();
     if (performance.now() >= endMs || isCancelled(request.searchId)) throw timeoutError();
   };
 }
 
 export function newFields(connection: Connection, mapping: Mapping, sizes: BlockSizes): NewField[] {
   return withView(connection, undefined, ({ recent }) =>
-    newFieldsIn(
-      recent.all(mapping, sizes, () => undefined),
-      mapping,
-    ),
+    newFieldsIn(recent.all(mapping, sizes, requireUninterrupted), mapping),
   );
 }

@@ -1,10 +1,12 @@
 /** Chooses and builds the next change of a copy's segments. It only reads the database. */
 import {
+  cleanupOf,
   compactionOf,
   rebuild,
   type Rebuilt,
   recentBlocksOf,
   sealingOf,
+  type Task,
   updateOf,
 } from "../../search/blocks/rebuilds.js";
 import type { ShardView } from "../../search/blocks/shard-view.js";
@@ -19,17 +21,24 @@ export interface Backlog {
   readonly recentBlocks: number;
   readonly needsCompaction: boolean;
   readonly hasSegments: boolean;
+  /** Replaced and removed documents in the segments. */
+  readonly marksCount: number;
+  /** The keys of the recent rows. */
+  readonly recentStart: number;
+  readonly recentEnd: number;
 }
 
 export type Goal =
   | { readonly is: "sealing" | "compaction" }
   /** The segments that begin at this number or later are known to fit the mapping. */
-  | { readonly is: "update"; readonly belowNumber: number };
+  | { readonly is: "update"; readonly belowNumber: number }
+  /** The segments that begin at this number or later have at most this share of marked bytes. */
+  | { readonly is: "cleanup"; readonly belowNumber: number; readonly shareMax: number };
 
 export interface Built {
   readonly rebuilt: Rebuilt;
-  /** The first number of the replaced segments. */
-  readonly firstNumber: number;
+  /** The next `belowNumber` of the goal. */
+  readonly belowNumber: number;
 }
 
 export function backlogOf(view: ShardView, sizes: BlockSizes): Backlog {
@@ -37,6 +46,9 @@ export function backlogOf(view: ShardView, sizes: BlockSizes): Backlog {
     recentBlocks: recentBlocksOf(view, sizes),
     needsCompaction: compactionOf(view, sizes) !== undefined,
     hasSegments: view.sealed.length > 0,
+    marksCount: view.sealed.reduce((sum, { marksCount }) => sum + marksCount, 0),
+    recentStart: view.root.recentStart,
+    recentEnd: view.root.recentEnd,
   };
 }
 
@@ -52,15 +64,24 @@ export function build(
 ): Built | undefined {
   try {
     const { view } = viewOf(connection);
-    const taskOf = goal.is === "sealing" ? sealingOf : compactionOf;
-    const task =
-      goal.is === "update" ? updateOf(view, mapping, goal.belowNumber) : taskOf(view, sizes);
+    const task = taskOf(view, goal, mapping, sizes);
     if (task === undefined) return undefined;
-    return {
-      rebuilt: rebuild(view, task, mapping, sizes),
-      firstNumber: view.layout[task.start]?.firstNumber ?? 0,
-    };
+    const rebuilt = rebuild(view, task, mapping, sizes);
+    const rest = task.start < task.end ? rebuilt.changes.get(rebuilt.end) : undefined;
+    const firstNumber = view.layout[task.start]?.firstNumber ?? 0;
+    return { rebuilt, belowNumber: rest === undefined ? firstNumber : rest.firstNumber + 1 };
   } finally {
     forgetView(connection);
   }
+}
+
+function taskOf(
+  view: ShardView,
+  goal: Goal,
+  mapping: Mapping,
+  sizes: BlockSizes,
+): Task | undefined {
+  if (goal.is === "update") return updateOf(view, mapping, goal.belowNumber);
+  if (goal.is === "cleanup") return cleanupOf(view, goal.shareMax, goal.belowNumber);
+  return goal.is === "sealing" ? sealingOf(view) : compactionOf(view, sizes);
 }

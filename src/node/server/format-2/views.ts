@@ -124,9 +124,16 @@ function keep(key: ViewKey, { state, view, recent, reader }: Omit<Kept, "bytes">
   totalBytes += kept.bytes;
   totalDocumentsCount += state.root.documentsCount;
   for (const oldest of views.keys()) {
-    if (totalBytes <= viewsBytesMax) break;
+    if (totalBytes <= viewsBytesMax || hasOneLargeView(kept)) break;
     forget(oldest);
   }
   views.set(key, kept);
   return kept;
+}
+
+/** One view can exceed the limit alone. It and the small ones must not displace each other. */
+function hasOneLargeView(added: Kept): boolean {
+  let largestBytes = added.bytes;
+  for (const { bytes } of views.values()) largestBytes = Math.max(largestBytes, bytes);
+  return totalBytes - largestBytes <= viewsBytesMax / 4;
 }

@@ -1,5 +1,9 @@
-/** `_forcemerge` and `_cache/clear` only count copies: nodes manage their segments and caches. */
+/**
+ * `_forcemerge` can return the space of deleted documents. Otherwise, it and `_cache/clear` only
+ * count copies, because nodes manage their segments and caches.
+ */
 import { selectionParameters } from "../../../common/rest/index-expressions.js";
+import { type ActiveCopy, expunge } from "../changes/expunge.js";
 import { countOf, switchOf } from "../requests/options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 
@@ -21,7 +25,7 @@ export const maintenanceRoutes: readonly Route[] = [
     parameters: [...selectionParameters, ...cacheSwitches, "fields", "index"],
     respond: async (request, deps) => {
       for (const name of cacheSwitches) switchOf(name, request.query[name]);
-      return { text: JSON.stringify(await copiesOf(request, deps, false)) };
+      return { text: JSON.stringify(responseOf(await copiesOf(request, deps, false), [])) };
     },
   },
 ];
@@ -33,8 +37,13 @@ async function forceMerge(request: RouteRequest, deps: RouteDeps): Promise<Route
   );
   const { max_num_segments: segments = "-1" } = query;
   if (segments !== "-1") countOf("max_num_segments", segments);
-  const run = (): Promise<object> => copiesOf(request, deps, isPrimaryOnly);
-  if (waits) return { text: JSON.stringify(await run()) };
+  const run = async (signal: AbortSignal): Promise<object> => {
+    const copies = await copiesOf(request, deps, isPrimaryOnly);
+    const rewritten = expunges || segments !== "-1" ? copies.active : [];
+    return responseOf(copies, await expunge(deps, rewritten, signal));
+  };
+  // As in OpenSearch, the work continues if the client disconnects.
+  if (waits) return { text: JSON.stringify(await run(deps.stopping)) };
   const { id } = deps.tasks.start({
     action: "indices:admin/forcemerge",
     description:
@@ -47,18 +56,34 @@ async function forceMerge(request: RouteRequest, deps: RouteDeps): Promise<Route
   return { text: JSON.stringify({ task: id }) };
 }
 
+interface Copies {
+  /** Includes unassigned copies. */
+  readonly total: number;
+  readonly active: readonly ActiveCopy[];
+}
+
 async function copiesOf(
   { index: expression, query }: RouteRequest,
   { names, view }: RouteDeps,
   isPrimaryOnly: boolean,
-): Promise<object> {
-  const counts = { total: 0, successful: 0, failed: 0 };
+): Promise<Copies> {
+  const active: ActiveCopy[] = [];
+  let total = 0;
   for (const index of await names.select(expression || (query["index"] ?? "_all"), query)) {
     const copiesCount = isPrimaryOnly ? 1 : index.replicasCount + 1;
     for (let shard = 0; shard < index.shardsCount; shard += 1) {
-      counts.total += copiesCount;
-      counts.successful += Math.min(copiesCount, view.activeNodeIds(index.name, shard).length);
+      const primaryId = view.find(index.name)?.primaryOf(shard)?.nodeId;
+      const nodeIds = new Set([primaryId ?? [], view.activeNodeIds(index.name, shard)].flat());
+      total += copiesCount;
+      for (const nodeId of [...nodeIds].slice(0, copiesCount))
+        active.push({ index, shard, nodeId });
     }
   }
-  return { _shards: counts };
+  return { total, active };
+}
+
+function responseOf({ total, active }: Copies, failures: readonly object[]): object {
+  const failed = failures.length;
+  const counts = { total, successful: active.length - failed, failed };
+  return { _shards: failed === 0 ? counts : { ...counts, failures } };
 }

@@ -185,7 +185,8 @@ function senderOf(deps: SearchDeps, request: ShardRequest, { hold, signal }: Sea
       const { index, members, point } = shard;
       const plain = withMembers(common, { ...members, indexName: index.name });
       const query = point === undefined ? plain : encodeCommand({ is: "search", ...point }, plain);
-      const limits = { waitMs: endMs - deps.clock.monotonicMs(), runMs, scope, hold };
+      const waitMs = endMs - deps.clock.monotonicMs();
+      const limits = { waitMs, runMs, scope, hold, timeoutMs, signal };
       running.add(shard);
       return searchShard(deps, shard, query, limits).finally(() => running.delete(shard));
     },
@@ -222,7 +223,7 @@ async function forEachShard<Item>(
 }
 
 function windowErrorOf({ settings }: IndexView, size: number): RestError | undefined {
-  const max = Math.min(Number(settings.custom["index.max_result_window"] ?? hitsMax), hitsMax);
+  const max = Number(settings.custom["index.max_result_window"] ?? hitsMax);
   if (!(size > max)) return undefined;
   return illegalArgument(
     `Result window is too large, from + size must be less than or equal to: [${max}] but was ` +

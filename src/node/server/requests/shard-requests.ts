@@ -1,4 +1,6 @@
 /** Sends one search or command to the primary of a shard. */
+import { setTimeout as sleep } from "node:timers/promises";
+
 import type { AssembledNode } from "../../library/assembly.js";
 import type { IndexView } from "../../library/routing/cluster-view.js";
 import type { SearchFlags } from "../../library/routing/router.js";
@@ -6,7 +8,7 @@ import type { RequestLimits } from "../../library/routing/shard-calls.js";
 import { illegalArgument, RestError } from "../../../common/rest/errors.js";
 import { textOf } from "../../search/blocks/body.js";
 import { decodeResult, type ShardResult } from "../../search/queries/messages.js";
-import { largeTextLength, searchWaitMs } from "../limits.js";
+import { largeTextLength, pendingPauseMs, searchMsMax, searchWaitMs } from "../limits.js";
 import { type Command, encodeCommand, missingPointType, type Reply } from "../points/commands.js";
 import { errorOfFailure } from "./errors.js";
 import type { Hold } from "./memory-budget.js";
@@ -20,6 +22,13 @@ export interface Shard {
 export type ShardHits = Extract<ShardResult, { kind: "hits" }>;
 type RouterDeps = Pick<AssembledNode, "router">;
 
+interface ShardLimits extends RequestLimits {
+  readonly hold: Hold;
+  /** These two end the wait for a rebuild. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
 const statusesOfErrors = new Map([
   ["timeout_exception", 504],
   ["no_shard_available_action_exception", 503],
@@ -27,12 +36,30 @@ const statusesOfErrors = new Map([
   [missingPointType, 404],
 ]);
 
+/** Waits here for a rebuild that the search needs, so that it occupies nothing on the shard. */
 export async function searchShard(
+  deps: RouterDeps,
+  shard: Shard,
+  query: Uint8Array,
+  limits: ShardLimits,
+): Promise<ShardHits | RestError> {
+  const { timeoutMs = searchMsMax, signal } = limits;
+  const endMs = performance.now() + Math.min(timeoutMs, searchMsMax);
+  for (;;) {
+    const result = await searchOnce(deps, shard, query, limits);
+    if (result instanceof RestError || result.kind === "hits") return result;
+    if (result.isPending !== true || signal?.aborted === true || performance.now() >= endMs)
+      return errorOf(result);
+    await sleep(pendingPauseMs);
+  }
+}
+
+async function searchOnce(
   { router }: RouterDeps,
   { index, number }: Shard,
   query: Uint8Array,
-  { hold, ...limits }: RequestLimits & { readonly hold: Hold },
-): Promise<ShardHits | RestError> {
+  { hold, timeoutMs: _timeoutMs, signal: _signal, ...limits }: ShardLimits,
+): Promise<ShardResult | RestError> {
   const name = { indexName: index.name, indexUuid: index.uuid, shard: number, ...limits };
   const response = await router.searchShard(name, query);
   if (response.result !== "found") return errorOfFailure(response, index);
@@ -42,8 +69,7 @@ export async function searchShard(
     await largeTurn();
     hold(-length);
   }
-  const result = decodeResult(response.bytes);
-  return result.kind === "hits" ? result : errorOf(result);
+  return decodeResult(response.bytes);
 }
 
 export async function sendCommand(

@@ -22,19 +22,22 @@ export interface SentCall extends Call {
 }
 
 export type Reply = ({ readonly result: unknown } | { readonly failure: Failure }) & {
+  /** True for the failure of a call that has stopped on request. */
+  readonly isInterrupted?: boolean;
   /** Databases that the thread should close. */
   readonly surplusPaths?: readonly string[];
 };
 
 /**
  * Positions in an Int32Array. A worker runs a call only if it can advance `nextCall` from the number
- * of that call. So the main thread can take back the calls that have not started.
+ * of that call. So the main thread can take back the calls that have not started. The call with
+ * the number in `interruptedCall` should stop.
  */
-export const sharedSlots = { nextCall: 0, threadId: 1 } as const;
+export const sharedSlots = { nextCall: 0, threadId: 1, interruptedCall: 2 } as const;
 
 /** The result of a search and new segments have their own memory, so they need no copy. */
 export function movableIn(result: unknown): ArrayBuffer[] {
-  const segments = (result as Partial<Built> | undefined)?.rebuilt?.segments ?? [];
-  const lists = result instanceof Uint8Array ? [result] : segments.map(({ bytes }) => bytes);
-  return lists.map(({ buffer }) => buffer as ArrayBuffer);
+  const segment = (result as Partial<Built> | undefined)?.rebuilt?.segment;
+  const bytes = result instanceof Uint8Array ? result : segment?.bytes;
+  return bytes === undefined ? [] : [bytes.buffer as ArrayBuffer];
 }

@@ -196,6 +196,14 @@ export class CopyDatabase implements WalOwner {
     );
   }
 
+  /** Only for format 2. Returns the space of deleted documents, unless a pinned root needs it. */
+  async expunge(): Promise<void> {
+    await this.maintenance.expunge();
+    if (this.#pinned.hasUnusedRows) await this.#removeUnusedRows();
+    await this.#shrink();
+    await this.resetWal();
+  }
+
   /** Checks the whole copy now, without pauses. @throws DamagedStoreError */
   check(): Promise<void> {
     return this.#check(0);
@@ -227,7 +235,7 @@ export class CopyDatabase implements WalOwner {
     await this.#pinned.rebuilding(async (pinned) => {
       this.#note(await this.inWriter("applyRebuilt", built.rebuilt, this.blockSizes, pinned));
     });
-    return built.firstNumber;
+    return built.belowNumber;
   }
 
   async #removeUnusedRows(): Promise<void> {

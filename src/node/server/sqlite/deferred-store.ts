@@ -85,6 +85,10 @@ export class DeferredStore implements EmptyStore {
     return this.#store?.newFields() ?? Promise.resolve([]);
   }
 
+  expunge(): Promise<void> {
+    return this.#store?.expunge() ?? Promise.resolve();
+  }
+
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     const decoded = decodeCommand(query);
     if (decoded !== undefined) return runCommand(this.#points, decoded.command, decoded.payload);

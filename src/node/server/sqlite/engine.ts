@@ -27,7 +27,7 @@ import { withOwnMemory } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
 import { pathsIn, SqliteStore } from "./store.js";
-import { ThreadPool } from "./thread-pool.js";
+import { type PoolOptions, ThreadPool } from "./thread-pool.js";
 import { WalBudget, type WalLimits } from "./wal-budget.js";
 
 export interface SqliteEngineOptions extends Partial<StoreTimes> {
@@ -38,7 +38,7 @@ export interface SqliteEngineOptions extends Partial<StoreTimes> {
   readonly blockSizes?: BlockSizes;
   /** Default: 2. */
   readonly writeThreadsCount?: number;
-  /** Default: 2. */
+  /** Without the reserved one. Default: 2. */
   readonly searchThreadsCount?: number;
   /** Returns the number of file descriptors for all copies. Default: no limit. */
   readonly openFilesMax?: () => number;
@@ -125,17 +125,18 @@ async function prepareIn(
 
 function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => void): StoreThreads {
   const { writeThreadsCount = 2, searchThreadsCount = 2, openFilesMax = () => Infinity } = options;
-  const poolOf = (threadsCount: number, share: number, isOrdered = false): ThreadPool =>
+  const poolOf = (threadsCount: number, share: number, more?: Partial<PoolOptions>): ThreadPool =>
     new ThreadPool({
       threadsCount,
-      isOrdered,
+      isOrdered: false,
+      ...more,
       onClosed,
       connectionsCountMax: () =>
         share * Math.min(connectionsCountMax, openFilesMax() / filesPerConnectionCount),
     });
   return {
-    writer: poolOf(writeThreadsCount, 0.65, true),
-    searcher: poolOf(searchThreadsCount, 0.31),
+    writer: poolOf(writeThreadsCount, 0.65, { isOrdered: true }),
+    searcher: poolOf(searchThreadsCount, 0.31, { hasReserve: true }),
     builder: poolOf(1, 0.02),
     checker: poolOf(1, 0.02),
   };

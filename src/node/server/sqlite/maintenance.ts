@@ -4,6 +4,7 @@
  */
 import { ended, Mutex, nodeClock, within } from "../../library/async.js";
 import type { StoreBatch } from "../../library/engine.js";
+import { markedShareMax } from "../../search/blocks/rebuilds.js";
 import { emptyRules } from "../../search/fields/index-rules.js";
 import type { Backlog, Goal } from "../format-2/rebuilding.js";
 import {
@@ -24,23 +25,35 @@ export class SharedMaintenance {
   /** The recent rows in blocks: those within the first block of each copy, and the others. */
   firstBlocks = 0;
   laterBlocks = 0;
+  /** Number of copies with more than one block. */
+  laterCopiesCount = 0;
 
   noteChange(blocksBefore: number, blocks: number): void {
     this.firstBlocks += Math.min(blocks, 1) - Math.min(blocksBefore, 1);
     this.laterBlocks += Math.max(blocks, 1) - Math.max(blocksBefore, 1);
+    this.laterCopiesCount += Number(blocks > 1) - Number(blocksBefore > 1);
   }
 }
 
 export interface MaintenanceDeps {
   readonly shared: SharedMaintenance;
   readonly rules: () => Promise<ParsedRules>;
-  /** Returns the first number of the replaced segments, or undefined if the goal is reached. */
+  /** Returns the next `belowNumber` of the goal, or undefined if the goal is reached. */
   readonly rebuild: (goal: Goal, rules: ParsedRules) => Promise<number | undefined>;
   readonly shrink: () => Promise<void>;
   readonly onError: (error: unknown) => void;
 }
 
-const noBacklog: Backlog = { recentBlocks: 0, needsCompaction: false, hasSegments: false };
+type Cleanup = Extract<Goal, { is: "cleanup" }>;
+
+export const noBacklog: Backlog = {
+  recentBlocks: 0,
+  needsCompaction: false,
+  hasSegments: false,
+  marksCount: 0,
+  recentStart: 0,
+  recentEnd: 0,
+};
 const noRules = new ParsedRules(emptyRules);
 
 export class Maintenance {
@@ -49,13 +62,18 @@ export class Maintenance {
   #rules = noRules;
   /** The segments that begin below this number may not fit the rules. */
   #uncheckedBelow = 0;
+  #cleanup: Cleanup | undefined;
+  #hasNewMarks = false;
+  /** The recent rows below this key must be sealed at once. */
+  #dueRecentEnd = 0;
   #running: Promise<void> | undefined;
   #lastGoal: Goal["is"] = "compaction";
   #quietTicksCount = 0;
   #mayShrink = false;
   /** True if a part of a block should be sealed, because all copies together have too many. */
   #sealsEarly = false;
-  #hasFailed = false;
+  /** No rebuild starts until the next tick. */
+  #failure: { readonly error: unknown } | undefined;
   /** Runs while a fast load delays the sealing. */
   #burstTimer: NodeJS.Timeout | undefined;
   #burstEndMs = 0;
@@ -75,7 +93,7 @@ export class Maintenance {
     while (this.isBehind && this.#running !== undefined) await this.#running;
   }
 
-  /** Waits for at most two rebuilds, of which one seals the present rows. */
+  /** Waits for at most two rebuilds, of which one seals rows. */
   async untilSealed(): Promise<void> {
     if (!this.#isAbove(recentBlocksCountMax - 2)) return;
     await this.#running;
@@ -87,7 +105,28 @@ export class Maintenance {
     while (this.#running !== undefined) await this.#running;
   }
 
+  /** Resolves when no segment has a document that was removed before this call. */
+  async expunge(): Promise<void> {
+    this.#failure = undefined;
+    this.#dueRecentEnd = this.#backlog.recentEnd;
+    this.#cleanup = { is: "cleanup", belowNumber: Infinity, shareMax: 0 };
+    this.#continue();
+    while (this.#isExpunging) {
+      if (this.#running === undefined) this.#throwFailure();
+      await this.#running;
+    }
+  }
+
+  get #isExpunging(): boolean {
+    return this.#cleanup?.shareMax === 0;
+  }
+
+  #throwFailure(): never {
+    throw this.#failure?.error;
+  }
+
   noteBacklog(backlog: Backlog): void {
+    this.#hasNewMarks ||= backlog.marksCount !== this.#backlog.marksCount;
     const addedBlocks = backlog.recentBlocks - this.#backlog.recentBlocks;
     this.#deps.shared.noteChange(this.#backlog.recentBlocks, backlog.recentBlocks);
     this.#backlog = backlog;
@@ -119,7 +158,12 @@ export class Maintenance {
   /** Must be called regularly. A replica has no searches that would report new rules. */
   tick(): void {
     this.#quietTicksCount++;
-    this.#hasFailed = false;
+    this.#failure = undefined;
+    if (this.#hasNewMarks && this.#cleanup === undefined) {
+      this.#hasNewMarks = false;
+      if (this.#backlog.marksCount > 0)
+        this.#cleanup = { is: "cleanup", belowNumber: Infinity, shareMax: markedShareMax };
+    }
     this.#sealsEarly = this.#deps.shared.firstBlocks > searchedBlocksCountMax;
     if (this.#backlog.hasSegments) this.#fetchRules().catch(this.#deps.onError);
     this.#continue();
@@ -127,13 +171,15 @@ export class Maintenance {
 
   /** Must follow the last call of the copy. */
   close(): void {
-    this.#hasFailed = true;
+    this.#failure = { error: new Error("the copy was closed") };
     this.noteBacklog(noBacklog);
   }
 
-  /** A copy with few recent rows never waits because of the others. */
+  /** A copy with few recent rows, or less than an equal share, never waits because of the others. */
   #isAbove(blocksCount: number): boolean {
-    return this.#backlog.recentBlocks > 2 && this.#deps.shared.laterBlocks > blocksCount;
+    const { laterBlocks, laterCopiesCount } = this.#deps.shared;
+    const ownCountMax = Math.max(1, blocksCount / laterCopiesCount);
+    return this.#backlog.recentBlocks - 1 > ownCountMax && laterBlocks > blocksCount;
   }
 
   /** Without the present rules, a copy still seals its rows. A later update corrects their columns. */
@@ -163,11 +209,11 @@ export class Maintenance {
   }
 
   #continue(): void {
-    if (this.#running !== undefined || this.#hasFailed) return;
+    if (this.#running !== undefined || this.#failure !== undefined) return;
     if (this.#goal() === undefined && !(this.#isQuiet && this.#mayShrink)) return;
     this.#running = this.#step()
       .catch((error: unknown) => {
-        this.#hasFailed = true;
+        this.#failure = { error };
         this.#deps.onError(error);
       })
       .then(() => {
@@ -182,16 +228,22 @@ export class Maintenance {
 
   /** Sealing takes turns with the other goals, so that a stream of writes cannot starve them. */
   #goal(): Goal | undefined {
-    const { recentBlocks, needsCompaction, hasSegments } = this.#backlog;
-    const isDelayed =
-      this.#burstTimer !== undefined && this.#deps.shared.laterBlocks < burstBlocksCountMax;
-    const maySeal =
-      !isDelayed && recentBlocks >= (this.#isQuiet || this.#sealsEarly ? quietBlocksCountMin : 1);
+    const { needsCompaction, hasSegments, recentStart } = this.#backlog;
+    if (recentStart < this.#dueRecentEnd) return { is: "sealing" };
+    const maySeal = this.#maySeal();
     if (maySeal && this.#lastGoal !== "sealing") return { is: "sealing" };
+    if (this.#isExpunging) return this.#cleanup;
     if (needsCompaction) return { is: "compaction" };
     if (hasSegments && this.#uncheckedBelow > 0)
       return { is: "update", belowNumber: this.#uncheckedBelow };
-    return maySeal ? { is: "sealing" } : undefined;
+    return this.#cleanup ?? (maySeal ? { is: "sealing" } : undefined);
+  }
+
+  #maySeal(): boolean {
+    if (this.#burstTimer !== undefined && this.#deps.shared.laterBlocks < burstBlocksCountMax)
+      return false;
+    const blocksCountMin = this.#isQuiet || this.#sealsEarly ? quietBlocksCountMin : 1;
+    return this.#backlog.recentBlocks >= blocksCountMin;
   }
 
   async #step(): Promise<void> {
@@ -211,7 +263,9 @@ export class Maintenance {
     this.#mayShrink = goal !== undefined;
     if (goal === undefined) return this.#deps.shrink();
     this.#lastGoal = goal.is;
-    const firstNumber = await this.#deps.rebuild(goal, rules);
-    if (goal.is === "update" && rules === this.#rules) this.#uncheckedBelow = firstNumber ?? 0;
+    const belowNumber = await this.#deps.rebuild(goal, rules);
+    if (goal.is === "update" && rules === this.#rules) this.#uncheckedBelow = belowNumber ?? 0;
+    if (goal === this.#cleanup)
+      this.#cleanup = belowNumber === undefined ? undefined : { ...this.#cleanup, belowNumber };
   }
 }

@@ -7,7 +7,7 @@ import type { Root } from "../../search/blocks/layout.js";
 import { bytesOf } from "../../search/blocks/page.js";
 import type { Rebuilt } from "../../search/blocks/rebuilds.js";
 import type { BlockSizes } from "../../search/limits.js";
-import { decodeRequest, encodeResult, requireValidSize } from "../../search/queries/messages.js";
+import { decodeRequest, encodeResult, withLimitedHits } from "../../search/queries/messages.js";
 import type { ShardRequest, ShardResult } from "../../search/queries/messages.js";
 import { RequestError } from "../../search/request-error.js";
 import { Connection } from "../database/connection.js";
@@ -140,9 +140,9 @@ function scanStored(path: string, cursor: string, bytesTarget: number): PackedPa
 }
 
 /** A rebuild that filled the disk would fail the writes of all copies. */
-function requireSpaceFor(path: string, { segments }: Rebuilt): void {
+function requireSpaceFor(path: string, { segment }: Rebuilt): void {
   // Both the write-ahead log and the database get the new bytes.
-  const neededBytes = 2 * segments.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const neededBytes = 2 * (segment?.bytes.length ?? 0);
   if (freeBytesAt(path) >= neededBytes + rebuildReserveBytes) return;
   throw new Error("the disk lacks space for new segments; free some space");
 }
@@ -155,9 +155,10 @@ function runSearch(
 ): Uint8Array {
   try {
     const request = decodeRequest(query);
-    requireValidSize(request);
     const untilMs = Math.min(untilMsMax, monotonicMs() + (request.timeoutMs ?? Infinity));
-    return encodeResult(search(request, ParsedRules.ofText(rulesText), untilMs), request);
+    const rules = ParsedRules.ofText(rulesText);
+    const result = withLimitedHits(request, (limited) => search(limited, rules, untilMs));
+    return encodeResult(result, request);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     return encodeResult({ kind: "rejected", type: error.type, reason: error.message });

@@ -127,6 +127,11 @@ export class SqliteStore implements ShardStore {
     return this.format === 1 || rules.rules.format === 1 ? [] : this.#database.newFields(rules);
   }
 
+  /** In format 1, SQLite frees the pages of a document when it is removed. */
+  async expunge(): Promise<void> {
+    if (this.format > 1) await this.#database.expunge();
+  }
+
   /** Checks the whole copy now, without pauses. @throws DamagedStoreError */
   check(): Promise<void> {
     return this.#database.check();

@@ -1,17 +1,21 @@
 /**
  * Spreads the calls of all copies over some threads. If a call stalls, the other copies move to
  * another thread, so that one hanging file blocks only its own copy. Calls without an order also
- * leave a thread whose call is only slow.
+ * leave a thread whose call is only slow. If busy copies have taken all threads with long calls, the
+ * other copies get a reserved thread. A long call there is interrupted, and repeated in a usual one.
  */
 import { spareThreadsCountMax, threadCheckMs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";
-import { slowCallMs } from "./limits.js";
+import { reservedCallMsMax, slowCallMs } from "./limits.js";
 import { type Job, Thread, type ThreadDeps } from "./thread.js";
+import { ThreadUsage } from "./thread-usage.js";
 
 export interface PoolOptions {
   readonly threadsCount: number;
   /** If true, the calls for one database run in their order, and normally in the same thread. */
   readonly isOrdered: boolean;
+  /** True if the pool may start a reserved thread. It must not be ordered. */
+  readonly hasReserve?: boolean;
   /** For all threads of the pool together. */
   readonly connectionsCountMax: () => number;
   /** Called when a thread has closed a database to stay within its limits. */
@@ -25,6 +29,9 @@ export class ThreadPool {
   readonly #users = new Map<string, Set<Thread>>();
   /** By path, in an ordered pool. */
   readonly #assigned = new Map<string, Thread>();
+  readonly #usage = new ThreadUsage();
+  /** One of the threads, once a call has needed it. */
+  #reserved: Thread | undefined;
   #timer: NodeJS.Timeout | undefined;
   #balanceTimer: NodeJS.Timeout | undefined;
 
@@ -84,6 +91,10 @@ export class ThreadPool {
   #addThread(): Thread {
     const { connectionsCountMax, onClosed } = this.#options;
     const deps: ThreadDeps = {
+      usage: this.#usage,
+      onInterrupted: (job) => {
+        this.#dispatch({ ...job, wasInterrupted: true });
+      },
       connectionsCountMax: () =>
         Math.max(1, Math.floor(connectionsCountMax() / this.#threads.length)),
       onSurplus: (thread, path) => {
@@ -103,7 +114,7 @@ export class ThreadPool {
       const end = (): void => {
         const users = this.#users.get(path);
         if (!thread.hasWorkFor(path)) users?.delete(thread);
-        if (users?.size === 0) this.#users.delete(path);
+        if (users?.size === 0) for (const paths of [this.#users, this.#usage]) paths.delete(path);
         resolve();
       };
       this.#add(thread, { name: "release", path, rest: [], resolve: end, isSurplus });
@@ -112,21 +123,41 @@ export class ThreadPool {
 
   #dispatch(job: Job): void {
     const { path } = job;
-    const thread = this.#threadFor(path);
+    const thread = this.#threadFor(job);
     if (this.#options.isOrdered) this.#assigned.set(path, thread);
     this.#users.set(path, (this.#users.get(path) ?? new Set<Thread>()).add(thread));
     this.#add(thread, job);
-    if (this.#options.isOrdered || this.#threads.length === 1 || !thread.hasWaitingWork) return;
+    if (this.#options.isOrdered || !this.#hasAlternatives || !thread.hasWaitingWork) return;
     this.#balanceTimer ??= setInterval(() => {
       this.#balance();
     }, slowCallMs / 2).unref();
   }
 
+  get #hasAlternatives(): boolean {
+    return this.#threads.length > 1 || this.#options.hasReserve === true;
+  }
+
+  get #usual(): Thread[] {
+    return this.#threads.filter((thread) => thread !== this.#reserved);
+  }
+
+  #mayUseReserve({ path, wasInterrupted = false }: Job): boolean {
+    if (this.#options.hasReserve !== true || wasInterrupted) return false;
+    if (this.#reserved?.isStalled === true) return false;
+    return this.#usual.every((thread) => thread.isTakenFrom(path));
+  }
+
   #balance(): void {
     for (const thread of this.#threads) {
       if (thread.isStalled || !thread.isSlow || !thread.hasWaitingWork) continue;
-      if (this.#threads.every(({ isSlow }) => isSlow)) break;
-      for (const job of thread.takeBack()) {
+      const isReserved = thread === this.#reserved;
+      if (isReserved && thread.runningMs > reservedCallMsMax) {
+        if (thread.someWaiting(({ path }) => thread.isTakenFrom(path))) thread.interrupt();
+      }
+      const hasAlternative =
+        this.#usual.some(({ isSlow }) => !isSlow) ||
+        (!isReserved && thread.someWaiting((job) => this.#mayUseReserve(job)));
+      for (const job of hasAlternative ? thread.takeBack() : []) {
         if (job.name === "release") thread.add(job);
         else this.#dispatch(job);
       }
@@ -143,10 +174,11 @@ export class ThreadPool {
     }, threadCheckMs).unref();
   }
 
-  #threadFor(path: string): Thread {
+  #threadFor(job: Job): Thread {
+    const { path } = job;
     const { isOrdered, threadsCount } = this.#options;
-    const threads = this.#threads;
-    const blocked = threads.find((thread) => thread.isStalled && thread.hasWorkFor(path));
+    const threads = this.#usual;
+    const blocked = this.#threads.find((thread) => thread.isStalled && thread.hasWorkFor(path));
     const assigned = this.#assigned.get(path);
     if (blocked !== undefined) return blocked;
     if (assigned?.isStalled === false) return assigned;
@@ -155,6 +187,7 @@ export class ThreadPool {
       const mayGrow = threads.length < threadsCount + spareThreadsCountMax;
       return mayGrow ? this.#addThread() : (assigned ?? leastBusy(threads));
     }
+    if (this.#mayUseReserve(job)) return (this.#reserved ??= this.#addThread());
     if (!isOrdered) return leastBusy(running);
     const all = [...this.#assigned.values()];
     const countOf = (thread: Thread): number => all.filter((one) => one === thread).length;

@@ -1,23 +1,39 @@
-/** Runs calls in order in a worker thread. The thread starts with the first call at the latest. */
+/**
+ * Runs calls in a worker thread: those of one database in their order, and those of a busy copy
+ * after the others. The thread starts with the first call at the latest.
+ */
 import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../../common/host/thread-program.js";
 import { largeTextLength, sentCallsCountMax } from "../limits.js";
 import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { limitMainGarbage } from "./garbage.js";
-import { slowCallMs } from "./limits.js";
+import { longCallMs, slowCallMs } from "./limits.js";
 import { type Activity, activityOf, isActive } from "./thread-activity.js";
+import type { ThreadUsage } from "./thread-usage.js";
 
 export interface Job extends Call {
   readonly resolve: (reply: Reply) => void;
   /** True for a `release` that keeps the limit of open files. It overtakes all waiting calls. */
   readonly isSurplus?: boolean;
+  readonly wasInterrupted?: boolean;
+}
+
+interface WaitingJob extends Job {
+  readonly addedAtMs: number;
+}
+
+interface SentJob extends Job {
+  readonly number: number;
 }
 
 export interface ThreadDeps {
   readonly connectionsCountMax: () => number;
   /** The listener must send the call `release` for this path to the thread. */
   readonly onSurplus: (thread: Thread, path: string) => void;
+  /** The listener must repeat the call. */
+  readonly onInterrupted: (job: Job) => void;
+  readonly usage: ThreadUsage;
 }
 
 /** V8's default would let each thread keep much more garbage. */
@@ -30,8 +46,8 @@ export class Thread {
   #worker: Worker | undefined;
   #shared: Int32Array = new Int32Array();
   /** Replies arrive in this order. Few calls are sent at a time, which limits the unread replies. */
-  readonly #sent: Job[] = [];
-  readonly #waiting: Job[] = [];
+  readonly #sent: SentJob[] = [];
+  readonly #waiting: WaitingJob[] = [];
   #nextNumber = 0;
   #callStartMs = 0;
   /** From the last check, if the same call is still running. */
@@ -45,14 +61,40 @@ export class Thread {
     return this.#sent.length + this.#waiting.length;
   }
 
+  /** 0 without a call. */
+  get runningMs(): number {
+    return this.#sent.length === 0 ? 0 : performance.now() - this.#callStartMs;
+  }
+
   get isSlow(): boolean {
-    return this.#sent.length > 0 && performance.now() - this.#callStartMs > slowCallMs;
+    return this.runningMs > slowCallMs;
   }
 
   /** True if a call waits that another thread could run. */
   get hasWaitingWork(): boolean {
-    const isWork = ({ name }: Job): boolean => name !== "release";
-    return this.#sent.slice(1).some(isWork) || this.#waiting.some(isWork);
+    return this.someWaiting(() => true);
+  }
+
+  someWaiting(test: (job: Job) => boolean): boolean {
+    const passes = (job: Job): boolean => job.name !== "release" && test(job);
+    return this.#sent.slice(1).some(passes) || this.#waiting.some(passes);
+  }
+
+  /** True if a long call runs, and its copy has used at least twice the time of this database. */
+  isTakenFrom(path: string): boolean {
+    const { usage } = this.#deps;
+    const running = this.#sent[0]?.path ?? path;
+    if (running === path || (this.runningMs < longCallMs && !usage.hadLongCall(running)))
+      return false;
+    const nowMs = performance.now();
+    return usage.usedMs(running, nowMs) + this.runningMs > 2 * usage.usedMs(path, nowMs);
+  }
+
+  /** Has no effect on a call that cannot stop early. */
+  interrupt(): void {
+    const [running] = this.#sent;
+    if (running !== undefined)
+      Atomics.store(this.#shared, sharedSlots.interruptedCall, running.number);
   }
 
   /** True if the thread still needs the database. A `release` that has not started does not count. */
@@ -64,8 +106,9 @@ export class Thread {
   /** The call `release` frees resources, so it overtakes the calls for other databases. */
   add(job: Job): void {
     const isUrgent = job.name === "release" && !this.#waiting.some(({ path }) => path === job.path);
-    if (isUrgent || job.isSurplus === true) this.#waiting.unshift(job);
-    else this.#waiting.push(job);
+    const waiting = { ...job, addedAtMs: performance.now() };
+    if (isUrgent || job.isSurplus === true) this.#waiting.unshift(waiting);
+    else this.#waiting.push(waiting);
     this.#sendSome();
   }
 
@@ -104,7 +147,7 @@ export class Thread {
 
   #sendSome(): void {
     while (this.#sent.length < (this.isStalled ? 1 : sentCallsCountMax)) {
-      const job = this.#waiting.shift();
+      const job = this.#takeNext();
       if (job === undefined) return;
       const worker = (this.#worker ??= this.#start());
       const { name, path, rest } = job;
@@ -114,29 +157,45 @@ export class Thread {
       worker.ref();
       this.#nextNumber = (this.#nextNumber + 1) | 0;
       if (this.#sent.length === 0) this.#callStartMs = performance.now();
-      this.#sent.push(job);
+      this.#sent.push({ ...job, number: call.number });
     }
+  }
+
+  /** A long call is not sent in advance, because no later one could overtake it. */
+  #takeNext(): Job | undefined {
+    const { usage } = this.#deps;
+    const waiting = this.#waiting;
+    const isFirst = waiting.length < 2 || waiting[0]?.name === "release";
+    const at = isFirst ? 0 : usage.nextOf(waiting, performance.now());
+    const job = waiting[at];
+    const isLong = job !== undefined && job.name !== "release" && usage.hadLongCall(job.path);
+    return isLong && this.#sent.length > 0 ? undefined : waiting.splice(at, 1)[0];
   }
 
   #onReply(reply: Reply): void {
     this.isStalled = false;
     this.#activity = undefined;
-    this.#callStartMs = performance.now();
+    const nowMs = performance.now();
     const job = this.#sent.shift();
+    if (job !== undefined && job.name !== "release")
+      this.#deps.usage.add(job.path, nowMs - this.#callStartMs, nowMs);
+    this.#callStartMs = nowMs;
     for (const path of reply.surplusPaths ?? []) this.#deps.onSurplus(this, path);
     this.#sendSome();
     if (this.#sent.length === 0) this.#worker?.unref();
     // No timer runs while replies arrive without a pause.
     const result = "result" in reply ? reply.result : undefined;
     if (result instanceof Uint8Array && result.length > largeTextLength) limitMainGarbage();
-    job?.resolve(reply);
+    if (job !== undefined && reply.isInterrupted === true) this.#deps.onInterrupted(job);
+    else job?.resolve(reply);
   }
 
   #start(): Worker {
     const { url, options } = threadProgram("worker", import.meta.url);
     // The launcher sets this flag for the main thread. It would override the limits of this one.
     setFlagsFromString("--max-semi-space-size=0");
-    this.#shared = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+    this.#shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
+    this.#shared[sharedSlots.interruptedCall] = -1;
     this.#nextNumber = 0;
     const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
     let message = "the SQLite thread was stopped";

@@ -5,6 +5,7 @@ import { failureOf } from "../database/failures.js";
 import { shrinkCache } from "../format-2/views.js";
 import { cachingResidentBytesMax, garbageCheckMs } from "../limits.js";
 import { limitGarbage, readResidentBytes } from "./garbage.js";
+import { Interruption, watchForInterruption } from "../database/interruption.js";
 import { noteDamage } from "../database/notes.js";
 import { connections, operations } from "./operations.js";
 import { ownThreadId } from "./thread-activity.js";
@@ -16,7 +17,7 @@ function replyTo({ name, path, rest }: Call): Reply {
   } catch (error) {
     const failure = failureOf(error, path);
     if (failure.isDamage) noteDamage(path, error instanceof Error ? error.message : "");
-    return { failure };
+    return { failure, isInterrupted: error instanceof Interruption };
   }
 }
 
@@ -26,6 +27,7 @@ Atomics.store(shared, sharedSlots.threadId, ownThreadId());
 function serve(call: SentCall): void {
   const { number, connectionsCountMax } = call;
   if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number) return;
+  watchForInterruption(() => Atomics.load(shared, sharedSlots.interruptedCall) === number);
   const reply = replyTo(call);
   const surplusPaths = connections.trim(connectionsCountMax);
   const moved = movableIn("result" in reply ? reply.result : undefined);

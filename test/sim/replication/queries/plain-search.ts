@@ -6,7 +6,7 @@ import { diceOf } from "../../../support/node/dice.js";
 import { aggregationOf } from "../../../unit/node/search/aggregations/plain-aggregations.js";
 import { randomQuery } from "../../../unit/node/search/model/inputs.js";
 import { testOf } from "../../../unit/node/search/model/plain-scan.js";
-import { valuesOf } from "../../../unit/node/search/model/plain-values.js";
+import { valuesOf, withTypedDigits } from "../../../unit/node/search/model/plain-values.js";
 import { documentIds } from "../clients.js";
 
 interface PlainSearch {
@@ -28,7 +28,8 @@ export function plainSearchOf(seed: number, state: CopyState = []): PlainSearch 
     .sort((one, other) => one.json.id - other.json.id);
   const filter = randomQuery(dice, 0, () => dice.pick(documentIds));
   const test = testOf({}, filter);
-  const matches = all.filter((one) => test({ ...one, values: valuesOf({}, one.json) }));
+  const documents = all.map((one) => ({ ...one, values: valuesOf({}, one.json) }));
+  const matches = withTypedDigits({}, documents).filter(test);
   const sources = all.map(({ json }) => json);
   const aggregation = aggregationOf(dice, sources);
   const [word, from, size] = [dice.pick(titleWords), dice.below(2), dice.pick([0, 3, 100])];

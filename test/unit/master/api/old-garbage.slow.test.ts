@@ -5,7 +5,6 @@ import { expect, it } from "vitest";
 import { isCollectingGarbage } from "../../../../src/master/api/slicer.js";
 
 it("the master detects the start and the end of a major garbage collection", async () => {
-  expect(isCollectingGarbage()).toBe(false);
   const kept: object[][] = [];
   const grow = async (until: () => boolean): Promise<void> => {
     while (!until()) {
@@ -15,6 +14,9 @@ it("the master detects the start and the end of a major garbage collection", asy
       await turn();
     }
   };
+  // An earlier file of this process can have started a collection.
+  await grow(() => !isCollectingGarbage());
   await grow(isCollectingGarbage);
   await grow(() => !isCollectingGarbage());
+  expect(isCollectingGarbage()).toBe(false);
 });

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { encodePage, Page } from "../../../../src/node/search/blocks/page.js";
 import { bufferOf } from "../../../../src/node/search/blocks/bytes.js";
 import { PartCache } from "../../../../src/node/search/blocks/part-cache.js";
-import { buildSegments } from "../../../../src/node/search/blocks/segment-builder.js";
+import { buildSegment } from "../../../../src/node/search/blocks/segment-builder.js";
 import { SegmentBytes } from "../../../../src/node/search/blocks/segment-bytes.js";
 import { SegmentFields } from "../../../../src/node/search/blocks/segment-fields.js";
 import { Segment } from "../../../../src/node/search/blocks/segment.js";
@@ -23,7 +23,11 @@ function staysCurrent(before: IndexRules, after: IndexRules): boolean {
   const body = Buffer.from(`\n${JSON.stringify(source)}`);
   const documents = [{ id: "a", number: 0, sequence: 0, term: 1, version: 1, body }];
   const pages = [{ page: new Page(encodePage(documents)), documents }];
-  const [built = expect.unreachable()] = buildSegments(pages, new Mapping(before), tinyBlocks);
+  const { segment: built = expect.unreachable() } = buildSegment(
+    pages,
+    new Mapping(before),
+    tinyBlocks,
+  );
   const segment = new Segment(
     SegmentBytes.inMemory(new PartCache(2 ** 20), bufferOf(built.bytes)),
     built,

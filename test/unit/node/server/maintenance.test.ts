@@ -7,7 +7,11 @@ import {
   recentBlocksCountMax,
   searchedBlocksCountMax,
 } from "../../../../src/node/server/limits.js";
-import { Maintenance, SharedMaintenance } from "../../../../src/node/server/sqlite/maintenance.js";
+import {
+  Maintenance,
+  noBacklog,
+  SharedMaintenance,
+} from "../../../../src/node/server/sqlite/maintenance.js";
 import { ParsedRules } from "../../../../src/node/server/sqlite/parsed-rules.js";
 
 const rules = new ParsedRules(emptyRules);
@@ -31,11 +35,7 @@ class Copy {
 
   add(blocks: number): this {
     this.blocks += blocks;
-    this.maintenance.noteBacklog({
-      recentBlocks: this.blocks,
-      needsCompaction: false,
-      hasSegments: false,
-    });
+    this.maintenance.noteBacklog({ ...noBacklog, recentBlocks: this.blocks });
     return this;
   }
 }

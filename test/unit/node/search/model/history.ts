@@ -14,7 +14,7 @@ import { tinyBlocks } from "../../../../support/node/tiny-blocks.js";
 import { changedMapping, randomQuery, randomSort, randomSource } from "./inputs.js";
 import { compareSortValues, Rejection, sortValueReader, testOf } from "./plain-scan.js";
 import type { PlainDocument, PlainSortKey, PlainSortValue } from "./plain-scan.js";
-import { valuesOf } from "./plain-values.js";
+import { valuesOf, withTypedDigits } from "./plain-values.js";
 
 interface Scale {
   readonly sizes: BlockSizes;
@@ -26,7 +26,7 @@ interface Scale {
 const tiny: Scale = { sizes: tinyBlocks, idsCount: 50, batchLengthMax: 8, stepsCount: 80 };
 const scales: readonly Scale[] = [
   tiny,
-  { ...tiny, sizes: { ...tinyBlocks, segmentCostBytesMax: 50_000 } },
+  { ...tiny, sizes: { ...tinyBlocks, segmentCostBytesMax: 50_000, outsidePathsMax: 2 } },
   {
     ...tiny,
     sizes: { ...tinyBlocks, blockChangesCount: 100, blockBytes: 1e6, pageBytesTarget: 900 },
@@ -34,7 +34,7 @@ const scales: readonly Scale[] = [
   },
   // Segments of this size have several chunks, and several groups in their dictionaries and lists.
   {
-    sizes: { ...defaultBlockSizes, mergedSegmentsCount: 2 },
+    sizes: { ...defaultBlockSizes, mergedSegmentsCount: 2, outsidePathsMax: 0 },
     idsCount: 500,
     batchLengthMax: 250,
     stepsCount: 25,
@@ -46,6 +46,7 @@ const goals: readonly Goal[] = [
   { is: "compaction" },
   { is: "compaction" },
   { is: "update", belowNumber: Infinity },
+  { is: "cleanup", belowNumber: Infinity, shareMax: 0 },
 ];
 const searchesPerStepCount = 4;
 
@@ -115,11 +116,12 @@ class History {
 
   checkSearches(): void {
     const { mapping } = this.#shard.rules;
-    const all = [...this.#stored]
+    const present = [...this.#stored]
       .flatMap(([id, { sequence, source }]) =>
         source === undefined ? [] : { id, sequence, values: valuesOf(mapping, source) },
       )
       .sort((one, other) => one.sequence - other.sequence);
+    const all = withTypedDigits(mapping, present);
     for (let count = 0; count < searchesPerStepCount; count++) {
       const [query, keys] = [
         randomQuery(this.#dice, this.#sequence, this.#anyId),

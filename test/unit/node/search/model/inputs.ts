@@ -29,12 +29,15 @@ const names = [
   "c.raw",
   "a.raw",
   "body.keyword",
+  "k.0",
+  "k.1",
+  "k",
 ];
 
 const textOf = ({ some, pick, below }: Dice, max: number): string =>
   some(1, max, () => (below(5) === 0 ? `w${below(200)}` : pick(words))).join(" ");
 const numberOf = ({ pick, below }: Dice): number =>
-  pick([below(5), below(5) + 0.5, below(300) - 50]);
+  pick([below(5), below(5) - 4, below(5) + 0.5, below(300) - 50]);
 const timeOf = (second: number): string => new Date(1.7e12 + 1000 * second).toISOString();
 
 function scalarOf(dice: Dice): Plain {
@@ -53,10 +56,12 @@ export function randomSource(dice: Dice, sequence: number): JsonObject {
   const one = (): unknown =>
     below(6) === 0 ? pick([null, { x: scalarOf(dice) }]) : scalarOf(dice);
   const value = (): unknown => (below(4) === 0 ? some(0, 3, one) : one());
+  const scalars = (): Plain[] => some(1, 2, () => scalarOf(dice));
   return {
     a: value(),
     ...maybe({ b: value() }),
     ...maybe({ c: value() }),
+    ...maybe({ k: Object.fromEntries(some(1, 3, () => [below(6), scalars()])) }),
     body: some(1, 2, () => textOf(dice, 6)),
     ...(below(12) > 0 && { time: timeOf((sequence >> 2) + below(2)) }),
   };
@@ -112,11 +117,15 @@ export function randomQuery(dice: Dice, sequenceMax: number, anyId: () => string
         ...maybe({ type: "most_fields" }),
       },
     }),
+    () => ({ multi_match: { query: scalarOf(dice), ...maybe({ operator: "and" }) } }),
+    () => ({ query_string: { query: pick([`"${textOf(dice, 2)}"`, "fo*", "1*", `${below(5)}`]) } }),
     () => ({ term: { [pick(names)]: { value: scalarOf(dice) } } }),
     () => ({ terms: { [pick(names)]: some(1, 4, creator()) } }),
     () => ({ range: { [pick(names)]: bounds(creator()) } }),
     () => ({ range: { time: bounds(() => timeOf(below(2 + (sequenceMax >> 2)))) } }),
-    () => ({ prefix: { [pick(["body", pick(names)])]: pick(["f", "w1", "z".repeat(49), ""]) } }),
+    () => ({
+      prefix: { [pick(["body", pick(names)])]: pick(["f", "w1", "1", "z".repeat(49), ""]) },
+    }),
     () => ({ exists: { field: pick([...names, "time", "_ignored"]) } }),
     () =>
       pick([

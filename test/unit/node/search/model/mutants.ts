@@ -21,15 +21,24 @@ const rows: readonly (readonly [name: string, file: string, find: string, replac
   ["forgets-stored-marks", "blocks/shard-view", "marks && reader.read(marks)", "undefined"],
   ["does-not-mark-a-first-slot", "blocks/marked-segment", "<= number", "< number"],
   ["merges-marked-documents", "blocks/marked-segment", "!this.isMarked(firstSlot + at)", "true"],
-  ["seals-without-marks", "blocks/rebuilds", "isSealing && marksCount", "false && marksCount"],
-  ["sealing-drops-later-batches", "blocks/rebuilds", "rebuilt.root.recentEnd", "root.recentEnd"],
+  ["seals-without-marks", "blocks/rebuilds", "part.marksCount === layout[at]?.marksCount", "true"],
+  ["sealing-drops-later-rows", "blocks/rebuilds", "rest?.key ?? root.recentEnd", "root.recentEnd"],
+  ["keeps-moved-documents", "blocks/rebuilds", "marksWithStart(firstSlot)", "marksWithStart(0)"],
   [
     "uses-stale-columns",
-    "blocks/segment-fields",
+    "blocks/stored-columns",
     "stored?.signature !== signature",
     "stored === undefined",
   ],
-  ["uses-stale-paths", "blocks/segment-fields", "shape === wrongShape", "false"],
+  ["uses-stale-paths", "blocks/stored-columns", "shape === wrongShape", "false"],
+  ["finds-the-words-of-digits", "blocks/string-subsets", '!has("digits")', "true"],
+  ["loses-misfits-beside-digits", "blocks/string-subsets", 'has("string") ?', "false ?"],
+  [
+    "reads-unmapped-digits-as-text",
+    "matching/outside-plan",
+    "numberPathsOf(parts).has(path)",
+    "false",
+  ],
 ];
 
 export const blockMutants: readonly Mutation[] = rows.map(([name, file, find, replace]) => ({

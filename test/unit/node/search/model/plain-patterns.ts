@@ -3,7 +3,8 @@
 interface Options {
   readonly value: string;
   readonly query: string;
-  readonly fields: string[];
+  readonly fields?: string[];
+  readonly operator?: string;
   readonly queries: object[];
   readonly filter: object;
   readonly fuzziness: number;
@@ -15,7 +16,7 @@ const anyOf = (should: object[]): object => ({ bool: { should, minimum_should_ma
 
 /** Returns a query with the same matches. `lenient` turns a rejection into no match. */
 export function simplerQueryOf(type: string, body: unknown): object | undefined {
-  const { query, fields, queries, filter } = body as Options;
+  const { query, fields, operator, queries, filter } = body as Options;
   switch (type) {
     case "match_none":
       return anyOf([]);
@@ -24,6 +25,7 @@ export function simplerQueryOf(type: string, body: unknown): object | undefined 
     case "dis_max":
       return anyOf(queries);
     case "multi_match": {
+      if (fields === undefined) return { everywhere: { match: { "*": { query, operator } } } };
       const names = fields.flatMap((one) => (one === "bod*" ? ["body", "body.keyword"] : one));
       return anyOf(names.map((name) => ({ match: { [name]: { query } } })));
     }
@@ -34,7 +36,7 @@ export function simplerQueryOf(type: string, body: unknown): object | undefined 
     case "simple_query_string":
       return anyOf(query.split("  ").map((term) => queryOfTerm("body", term)));
     case "query_string":
-      return queryOfString(query);
+      return query.includes(":") ? queryOfString(query) : { everywhere: queryOfTerm("*", query) };
     default:
       return undefined;
   }

@@ -37,12 +37,14 @@ const termsOf = ({ kind, value }: PlainValue): (string | number)[] =>
 const compare = (one: string | number, other: string | number): number =>
   Number(one > other) - Number(one < other);
 
-export function testOf(root: PlainField, query: object): Test {
+/** @param isFound True if a pattern has found the field of the query. */
+export function testOf(root: PlainField, query: object, isFound = false): Test {
   const [type, body] = onlyEntryOf(query);
   const [name, given] = onlyEntryOf(body);
   const simpler = simplerQueryOf(type, body);
   if (simpler !== undefined) return testOf(root, simpler);
   if (type === "lenient") return lenientTest(root, body as object);
+  if (type === "everywhere") return everywhereTest(root, body as object);
   if (type === "match_all") return () => true;
   if (type === "bool") return boolTest(root, body as Bool);
   if (type === "ids") return ({ id }) => (given as string[]).includes(id);
@@ -52,6 +54,14 @@ export function testOf(root: PlainField, query: object): Test {
     return ({ values }) =>
       values.some((one) => one.name === field || (!isLeaf && one.name.startsWith(`${field}.`)));
   }
+  return fieldTest(root, { type, name, given }, isFound);
+}
+
+function fieldTest(
+  root: PlainField,
+  { type, name, given }: { type: string; name: string; given: unknown },
+  isFound: boolean,
+): Test {
   const field = fieldAt(root, name);
   if (isDeclaredLeaf(field)) {
     const test = columnTest(type, name, kindOf(field), given);
@@ -63,12 +73,28 @@ export function testOf(root: PlainField, query: object): Test {
     const isText = name !== "time" && typeof onlyEntryOf(given)[1] === "string";
     return isText ? columnTest(type, `${name}.keyword`, "keyword", given) : undefined;
   });
-  return (document) => tests.some((test) => test?.(document) === true);
+  const seesTyped =
+    !isFound && (name.endsWith(".keyword") || termTestOf(type, given) !== undefined);
+  return (document) => {
+    const values = document.values.filter(({ isTyped }) => seesTyped || isTyped !== true);
+    return tests.some((test) => test?.({ ...document, values }) === true);
+  };
 }
 
-function lenientTest(root: PlainField, query: object): Test {
+/** The query has the field `*`. It must hold for one field of the document. */
+function everywhereTest(root: PlainField, query: object): Test {
+  const [type, body] = onlyEntryOf(query);
+  const given = onlyEntryOf(body)[1];
+  return (document) =>
+    document.values.some(
+      ({ name }) =>
+        name !== "_ignored" && lenientTest(root, { [type]: { [name]: given } }, true)(document),
+    );
+}
+
+function lenientTest(root: PlainField, query: object, isFound = false): Test {
   try {
-    return testOf(root, query);
+    return testOf(root, query, isFound);
   } catch (error) {
     if (error instanceof Rejection) return () => false;
     throw error;
@@ -136,7 +162,9 @@ export function sortValueReader(
   if (name === "_id") return ({ id }) => id;
   if (name === "_doc") return ({ sequence }) => sequence;
   const valuesIn = ({ values }: PlainDocument, kind: string | undefined): (string | number)[] =>
-    values.filter((one) => one.name === name && one.kind === kind).map(({ value }) => value);
+    values
+      .filter((one) => one.name === name && one.kind === kind && one.isRead !== true)
+      .map(({ value }) => value);
   const present = ["keyword", "number", "boolean", "text"].filter((kind) =>
     all.some((one) => valuesIn(one, kind).length > 0),
   );

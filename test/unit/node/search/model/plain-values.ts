@@ -17,6 +17,10 @@ export interface PlainValue {
   readonly name: string;
   readonly kind: string;
   readonly value: string | number;
+  /** True for the text or keyword of digits in a guessed number. */
+  readonly isTyped?: boolean;
+  /** True for the number that such digits stand for in an unmapped path. A sort ignores it. */
+  readonly isRead?: boolean;
 }
 
 export function fieldAt(root: PlainField, name: string): PlainField | undefined {
@@ -99,4 +103,24 @@ function typed(name: string, field: PlainField, given: Plain, isGuessed: boolean
 
 function ignored(value: string): PlainValue {
   return { name: "_ignored", kind: "keyword", value };
+}
+
+/** A path without a mapping is a number if any document of the shard has a number there. */
+export function withTypedDigits<Document extends { readonly values: readonly PlainValue[] }>(
+  root: PlainField,
+  all: readonly Document[],
+): Document[] {
+  const numbers = all.flatMap(({ values }) => values.filter(({ kind }) => kind === "number"));
+  const numberNames = new Set(numbers.map(({ name }) => name));
+  const typedOf = (one: PlainValue): PlainValue[] => {
+    const name = one.kind === "keyword" ? one.name.replace(/\.keyword$/, "") : one.name;
+    const field = fieldAt(root, name);
+    const isUnmapped = kindOf(field ?? {}) === "object";
+    const isNumber = isUnmapped ? numberNames.has(name) : kindOf(field ?? {}) === "number";
+    const value = typeof one.value === "string" ? coerced("number", one.value) : undefined;
+    if (!isNumber || isDeclaredLeaf(field) || value === undefined) return [one];
+    const read = isUnmapped ? [{ name, kind: "number", value, isRead: true }] : [];
+    return [{ ...one, isTyped: true }, ...read];
+  };
+  return all.map((document) => ({ ...document, values: document.values.flatMap(typedOf) }));
 }

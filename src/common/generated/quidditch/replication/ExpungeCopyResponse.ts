@@ -1,0 +1,8 @@
+// Original file: proto/replication.proto
+
+
+export interface ExpungeCopyResponse {
+}
+
+export interface ExpungeCopyResponse__Output {
+}
