@@ -7,6 +7,7 @@ import { benchHandOver } from "./hand-over.js";
 import { benchIdle } from "./idle.js";
 import { benchKubernetes } from "./kubernetes.js";
 import { benchLifecycle } from "./lifecycle.js";
+import { benchNeighbours } from "./neighbours/neighbours.js";
 import { benchNodeMemory } from "./node-memory.js";
 import { benchOrders } from "./orders.js";
 import { benchOverload } from "./overload.js";
@@ -45,6 +46,7 @@ export const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["overload", { run: benchOverload, defaultRounds: 20 }],
   ["promotion", { run: benchPromotion, defaultRounds: 5 }],
   ["documents", { run: benchDocuments, defaultRounds: 5 }],
+  ["neighbours", { run: benchNeighbours, defaultRounds: 3, failsBelowBars: true }],
   ["lifecycle", { run: benchLifecycle, defaultRounds: 24 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10 }],
   ["node-memory", { run: benchNodeMemory, defaultRounds: 1 }],

@@ -24,10 +24,12 @@ export interface Run {
   readonly isQuick: boolean;
   /** True if the measured values become the new budgets. */
   readonly isUpdate: boolean;
-  /** `stalls` sends only the inputs, and `documents` runs only the parts, with this text. */
+  /** `stalls` sends only the inputs, and `documents` and `neighbours` run only the parts, with this text. */
   readonly only?: string | undefined;
   /** Size of the large shards of `documents`. */
   readonly documentsCount?: number | undefined;
+  /** Length of each case of `neighbours`. */
+  readonly seconds?: number | undefined;
   readonly lifetime: Lifetime;
   /** Folder of another build that is measured instead of this one. */
   readonly build?: string | undefined;

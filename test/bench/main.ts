@@ -17,6 +17,7 @@ import { runBenchmarks, type Selection, selectedBy } from "./selection.js";
 const usageExitCode = 64;
 const roundsMax = 1000;
 const documentsMax = 100_000_000;
+const secondsMax = 3600;
 
 const lifetime = new Lifetime();
 process.on("exit", () => {
@@ -35,7 +36,7 @@ async function main(args: readonly string[]): Promise<number> {
   if (chosen === undefined) {
     const names = ["all", ...benchmarks.keys()].join("|");
     console.error(
-      `usage: npm run bench -- ${names} [--rounds N] [--quick] [--update] [--only TEXT] [--documents N]`,
+      `usage: npm run bench -- ${names} [--rounds N] [--quick] [--update] [--only TEXT] [--documents N] [--seconds N]`,
     );
     return usageExitCode;
   }
@@ -64,7 +65,7 @@ async function main(args: readonly string[]): Promise<number> {
   }
 }
 
-interface Choice extends Pick<Run, "isQuick" | "isUpdate" | "only" | "documentsCount"> {
+interface Choice extends Pick<Run, "isQuick" | "isUpdate" | "only" | "documentsCount" | "seconds"> {
   readonly selections: readonly Selection[];
 }
 
@@ -84,6 +85,7 @@ function choose(args: readonly string[]): Choice | undefined {
         update: { type: "boolean", default: false },
         only: { type: "string" },
         documents: { type: "string" },
+        seconds: { type: "string" },
       },
     });
     const [name = "", ...rest] = positionals;
@@ -91,10 +93,13 @@ function choose(args: readonly string[]): Choice | undefined {
     const rounds = Number(values.rounds) || (isQuick ? 1 : undefined);
     const selections = selectedBy(name, { rounds, hasBaseline: baselineFolder !== undefined });
     const documentsCount = Number(values.documents) || undefined;
+    const seconds = Number(values.seconds) || undefined;
     const hasValidCounts =
-      isCount(values.rounds, roundsMax) && isCount(values.documents, documentsMax);
+      isCount(values.rounds, roundsMax) &&
+      isCount(values.documents, documentsMax) &&
+      isCount(values.seconds, secondsMax);
     if (selections.length === 0 || rest.length > 0 || !hasValidCounts) return undefined;
-    return { selections, isQuick, isUpdate, only, documentsCount };
+    return { selections, isQuick, isUpdate, only, documentsCount, seconds };
   } catch (thrown) {
     console.error(String(thrown));
     return undefined;

@@ -68,6 +68,7 @@ export function allPlan(commit: string): Stage[] {
       machines("machines", ["--uncompressed"]),
       shortChaos,
       upgrade("0.6"),
+      upgrade("0.7", "data-nodes"),
       // The tests use the first seeds.
       realProcesses("short-damage", "damage --flips 20 --daemons 3 --seed 1000"),
     ],
@@ -100,7 +101,7 @@ export function longParts(): ReadonlyMap<string, readonly Step[]> {
       [
         ...(["0.1", "0.5", "0.6", "0.7"] as const).map((release) => upgrade(release)),
         upgrade("0.5", "moving"),
-        ...(["0.2", "0.6"] as const).map((release) => upgrade(release, "data-nodes")),
+        ...(["0.2", "0.6", "0.7"] as const).map((release) => upgrade(release, "data-nodes")),
       ],
     ],
     [

@@ -96,8 +96,7 @@ export async function assembleNode(
     admit: admissionOf(security?.own, plainRoles),
     checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind, engine.formatMax),
     open: async (around) => {
-      await markDataDirectory(diskFiles, dataDir, engine.kind);
-      await files.fillReserve();
+      await markDataDirectory(diskFiles, dataDir, engine.kind).then(files.fillReserve);
       const isDiskFull = (): Promise<boolean> => around.hostLoad().then(hasFullDisk, () => false);
       const findStore = stores?.find.bind(stores);
       const nodeDeps = { ...parts, ...around, isDiskFull, findStore, view: watch.view };

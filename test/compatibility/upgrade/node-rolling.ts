@@ -2,7 +2,7 @@
  * Data nodes of another build are replaced by this build, one after the other, and then the other
  * way around, while clients create indices and write documents to them at once. The masters are
  * upgraded in between, so the nodes of each build meet the masters of each build. At last,
- * `quidditch-node` is upgraded for good, and converts its copies.
+ * `quidditch-node` is upgraded for good, and converts its copies if they have disk format 1.
  */
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,6 +13,7 @@ import { assertDefined } from "../../../src/common/base/assert.js";
 import { exitCode } from "../../../src/common/base/errors.js";
 import { markedFormat } from "../../../src/node/library/data-directory.js";
 import { diskFiles } from "../../../src/node/library/files.js";
+import { featureVersions } from "../../../src/master/state/versions.js";
 import { MasterClient } from "../../support/master-client.js";
 import { finishUpgrade, untilFormat2 } from "../../support/node/cluster-requests.js";
 import { ProcessCluster } from "../../support/process-cluster.js";
@@ -23,9 +24,11 @@ import {
   type ManagedProcess,
 } from "../../support/processes.js";
 import { DocumentWriters } from "./document-writers.js";
+import { featureVersionsOf } from "./feature-versions.js";
 import { HttpWriters } from "./http-writers.js";
 import { requireNewFeatures, requireNodeHint, requireUpgradeHints } from "./new-features.js";
 import type { RollingOptions } from "./rolling.js";
+import { UnmappedKeys } from "./unmapped-keys.js";
 import type { Writers } from "./writers.js";
 
 const nodeIds = ["n1", "n2", "n3"];
@@ -104,16 +107,22 @@ async function rollThrough(
   await untilGreen(cluster);
   await untilMoreAcknowledged(clients);
   say(`three nodes run ${name} of the old build`);
-  for (const node of nodes) await exchange(node, masterProgram);
+  const { current } = await featureVersionsOf([cluster.grpcAddress(0)]);
+  const hasFormat2 = name === "quidditch-node" && current >= featureVersions.diskFormats;
+  const exchangeAll = async (program: string): Promise<void> => {
+    for (const node of nodes) await exchange(node, program);
+  };
+  await exchangeAll(masterProgram);
   say(`three nodes run ${name} of this build; ${countsOf(clients)}`);
   for (const [at, master] of cluster.masters.entries()) {
     await master.stop();
     master.program = masterProgram;
     master.start();
     await untilGreen(cluster, at);
-    await requireUpgradeHints(cluster, at);
+    if (current < featureVersions.snapshots) await requireUpgradeHints(cluster, at);
   }
   say("the masters run this build");
+  const keys = hasFormat2 ? await UnmappedKeys.write(cluster) : undefined;
   for (const [at, node] of nodes.entries()) {
     const isKilled = at === 1;
     if (isKilled) await node.kill();
@@ -123,9 +132,15 @@ async function rollThrough(
       await startAgain(cluster, node);
     }
     await exchange(node, oldProgram);
+    await keys?.requireFound(cluster.node(at));
     say(`${node.name} ${isKilled ? "was killed" : "stopped"} and runs the old build again`);
   }
-  if (name === "quidditch-node") {
+  if (keys !== undefined) {
+    await finishUpgrade(cluster);
+    await exchangeAll(masterProgram);
+    await keys.requireFound(cluster.node());
+    say("both builds find each document by keys outside its mapping");
+  } else if (name === "quidditch-node") {
     await convert(cluster, nodes, (node) => exchange(node, masterProgram));
     await untilMoreAcknowledged(clients);
     say("all indices have format 2, and the old build refuses a converted directory");
@@ -133,14 +148,13 @@ async function rollThrough(
   await clients.stop();
   await untilGreen(cluster);
   say(countsOf(clients));
-  const found = nodes.flatMap((node) =>
-    node
-      .log()
-      .split("\n")
-      .filter((line) => badEvents.test(line))
-      .map((line) => `${node.name} logged ${line}`),
-  );
+  const found = nodes.flatMap(badEventsOf);
   return [...(await clients.judge()), ...found];
+}
+
+function badEventsOf(node: ManagedProcess): string[] {
+  const lines = node.log().split("\n");
+  return lines.filter((line) => badEvents.test(line)).map((line) => `${node.name} logged ${line}`);
 }
 
 function hasUnfinishedCopy(cluster: ProcessCluster, node: ManagedProcess): boolean {

@@ -12,12 +12,12 @@ import { lostWrites } from "../../faults/chaos/lost.js";
 import { Recorder } from "../../faults/chaos/recorder.js";
 import { runClients } from "../../faults/chaos/workload.js";
 import { judgeIndexHistory } from "../../faults/linearizability/index-history.js";
-import type { Upgrade__Output as Upgrade } from "../../../src/common/generated/quidditch/master/Upgrade.js";
 import type { CreateIndexResponse__Output } from "../../../src/common/generated/quidditch/master/CreateIndexResponse.js";
 import { exitCode } from "../../../src/common/base/errors.js";
 import { runAdmin, type AdminRun } from "../../support/admin-program.js";
 import { MasterClient, unary } from "../../support/master-client.js";
 import { memberStatus } from "../../support/member-status.js";
+import { featureVersionsOf } from "./feature-versions.js";
 import { Gate } from "./gate.js";
 import { ProcessCluster } from "../../support/process-cluster.js";
 import { eventually, masterProgram } from "../../support/processes.js";
@@ -186,11 +186,8 @@ class Rolling {
 
   /** True if this build supports a newer feature version than the cluster has. */
   async #isNewer(): Promise<boolean> {
-    const { stdout } = await this.#admin("member", "list", "--json");
-    const { upgrade } = JSON.parse(stdout) as { readonly upgrade?: Partial<Upgrade> };
-    // The first release reports no feature versions.
-    const { feature_version: has = 1, newest_feature_version: newest = Infinity } = upgrade ?? {};
-    return newest > has;
+    const { current, newest } = await featureVersionsOf(this.#addresses);
+    return newest > current;
   }
 
   /** Runs the admin program with all members as endpoints, as an operator does. */

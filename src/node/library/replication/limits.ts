@@ -57,8 +57,9 @@ export const smallWorkBytesMax = 16_384;
 /** Per request: size of the writes that are under way to primaries. */
 export const sentBytesMax: number = 8 * mebibyte;
 /** Time for which primaries check documents before other work runs, and the pause relative to it. */
-export const workSliceMs = 20;
+export const workSliceMs = 10;
 export const workPausePercent = 5;
+export const shortBatchMsMax = 5;
 
 /** Time for which a request is repeated. */
 export const requestMsMax = 30_000;

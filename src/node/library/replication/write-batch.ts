@@ -98,7 +98,7 @@ export class WriteBatch {
       const proposal = { id: operation.id, source: operation.source, mergeInto };
       const running = this.#inBackground(proposal);
       const ready = running && (await running);
-      while (slices?.isSpent === true) await slices.next();
+      while (slices?.isSpentFor(this) === true) await slices.next();
       const decision = decide(operation, known, () => ready ?? this.#prepare(proposal));
       if (!("body" in decision)) {
         const outcome = { ...outcomeOf("", known), ...decision };
@@ -134,10 +134,10 @@ export class WriteBatch {
   ): Promise<void> {
     const { runId, term, timeMs, slices } = this.#context;
     if (outcomes.length > largeEntryOutcomesCount) await slices?.next();
-    while (slices?.isSpent === true) await slices.next();
+    while (slices?.isSpentFor(this) === true) await slices.next();
     const names = { run_id: runId, request_id: request.request_id };
     const entry = { ...names, start: this.#end, term, time_ms: timeMs, outcomes, documents };
-    this.entries.push(slices?.run(() => encodeEntry(entry)) ?? encodeEntry(entry));
+    this.entries.push(slices?.run(this, () => encodeEntry(entry)) ?? encodeEntry(entry));
     this.#end = endOf(entry);
   }
 
@@ -148,7 +148,7 @@ export class WriteBatch {
 
   #prepare(proposal: Proposal): Prepared {
     const { prepare, slices } = this.#context;
-    return slices?.run(() => prepared(prepare, proposal)) ?? prepared(prepare, proposal);
+    return slices?.run(this, () => prepared(prepare, proposal)) ?? prepared(prepare, proposal);
   }
 
   #noteFields(request: Request<"Write">, fields: readonly NewField[] = []): void {

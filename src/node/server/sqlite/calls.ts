@@ -9,6 +9,13 @@ export type Rest<N extends Name> = Operations[N] extends (path: string, ...rest:
   : never;
 export type Result<N extends Name> = ReturnType<Operations[N]>;
 
+export interface WorkerData {
+  /** See {@link sharedSlots}. */
+  readonly shared: Int32Array;
+  /** A higher value leaves more of a busy processor to the other threads. 0 changes nothing. */
+  readonly niceness: number;
+}
+
 export interface Call {
   readonly name: Name;
   readonly path: string;

@@ -8,3 +8,6 @@ export const longCallMs = 50;
 export const reservedCallMsMax = 120;
 /** The time that a copy has spent in the threads counts half after this time. */
 export const usageHalfLifeMs = 2000;
+/** All requests need the main thread, so on busy processors these threads yield to it. */
+export const searchNiceness = 5;
+export const backgroundNiceness = 7;

@@ -16,6 +16,8 @@ export interface PoolOptions {
   readonly isOrdered: boolean;
   /** True if the pool may start a reserved thread. It must not be ordered. */
   readonly hasReserve?: boolean;
+  /** For each thread except the reserved one. Default: 0. */
+  readonly niceness?: number;
   /** For all threads of the pool together. */
   readonly connectionsCountMax: () => number;
   /** Called when a thread has closed a database to stay within its limits. */
@@ -88,9 +90,10 @@ export class ThreadPool {
     await Promise.all(this.#threads.map((thread) => thread.stop()));
   }
 
-  #addThread(): Thread {
+  #addThread(niceness: number = this.#options.niceness ?? 0): Thread {
     const { connectionsCountMax, onClosed } = this.#options;
     const deps: ThreadDeps = {
+      niceness,
       usage: this.#usage,
       onInterrupted: (job) => {
         this.#dispatch({ ...job, wasInterrupted: true });
@@ -187,7 +190,7 @@ export class ThreadPool {
       const mayGrow = threads.length < threadsCount + spareThreadsCountMax;
       return mayGrow ? this.#addThread() : (assigned ?? leastBusy(threads));
     }
-    if (this.#mayUseReserve(job)) return (this.#reserved ??= this.#addThread());
+    if (this.#mayUseReserve(job)) return (this.#reserved ??= this.#addThread(0));
     if (!isOrdered) return leastBusy(running);
     const all = [...this.#assigned.values()];
     const countOf = (thread: Thread): number => all.filter((one) => one === thread).length;

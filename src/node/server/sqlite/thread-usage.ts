@@ -1,8 +1,10 @@
 /** The time that each copy has recently spent in the threads of a pool. */
-import { longCallMs, usageHalfLifeMs } from "./limits.js";
+import { usageHalfLifeMs } from "./limits.js";
 
 interface Usage {
+  /** Older calls count less in both. */
   readonly usedMs: number;
+  readonly callsCount: number;
   /** The end and the duration of the last call. */
   readonly endMs: number;
   readonly lastMs: number;
@@ -13,17 +15,19 @@ export class ThreadUsage {
   readonly #usages = new Map<string, Usage>();
 
   add(path: string, durationMs: number, nowMs: number): void {
-    const usedMs = this.usedMs(path, nowMs) + durationMs;
-    this.#usages.set(path, { usedMs, endMs: nowMs, lastMs: durationMs });
+    const { usedMs, callsCount } = this.#at(path, nowMs);
+    const sums = { usedMs: usedMs + durationMs, callsCount: callsCount + 1 };
+    this.#usages.set(path, { ...sums, endMs: nowMs, lastMs: durationMs });
   }
 
-  usedMs(path: string, nowMs: number): number {
-    const usage = this.#usages.get(path);
-    return usage === undefined ? 0 : usage.usedMs * 2 ** ((usage.endMs - nowMs) / usageHalfLifeMs);
+  /** The mean duration of its recent calls. It falls to 0 while the copy has none. */
+  meanCallMs(path: string, nowMs: number): number {
+    const { usedMs, callsCount } = this.#at(path, nowMs);
+    return usedMs / Math.max(1, callsCount);
   }
 
-  hadLongCall(path: string): boolean {
-    return (this.#usages.get(path)?.lastMs ?? 0) > longCallMs;
+  lastCallMs(path: string): number {
+    return this.#usages.get(path)?.lastMs ?? 0;
   }
 
   /**
@@ -40,7 +44,7 @@ export class ThreadUsage {
       if (seen.has(path)) continue;
       seen.add(path);
       const sinceMs = Math.max(addedAtMs, this.#usages.get(path)?.endMs ?? 0);
-      const dueMs = sinceMs + this.usedMs(path, nowMs);
+      const dueMs = sinceMs + this.#at(path, nowMs).usedMs;
       if (dueMs < nextDueMs) [next, nextDueMs] = [at, dueMs];
     }
     return next;
@@ -48,5 +52,11 @@ export class ThreadUsage {
 
   delete(path: string): void {
     this.#usages.delete(path);
+  }
+
+  #at(path: string, nowMs: number): Pick<Usage, "usedMs" | "callsCount"> {
+    const { usedMs = 0, callsCount = 0, endMs = nowMs } = this.#usages.get(path) ?? {};
+    const weight = 2 ** ((endMs - nowMs) / usageHalfLifeMs);
+    return { usedMs: weight * usedMs, callsCount: weight * callsCount };
   }
 }

@@ -6,7 +6,7 @@ import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../../common/host/thread-program.js";
 import { largeTextLength, sentCallsCountMax } from "../limits.js";
-import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import { type Call, type Reply, type SentCall, sharedSlots, type WorkerData } from "./calls.js";
 import { limitMainGarbage } from "./garbage.js";
 import { longCallMs, slowCallMs } from "./limits.js";
 import { type Activity, activityOf, isActive } from "./thread-activity.js";
@@ -34,6 +34,8 @@ export interface ThreadDeps {
   /** The listener must repeat the call. */
   readonly onInterrupted: (job: Job) => void;
   readonly usage: ThreadUsage;
+  /** See {@link WorkerData}. */
+  readonly niceness: number;
 }
 
 /** V8's default would let each thread keep much more garbage. */
@@ -80,14 +82,13 @@ export class Thread {
     return this.#sent.slice(1).some(passes) || this.#waiting.some(passes);
   }
 
-  /** True if a long call runs, and its copy has used at least twice the time of this database. */
+  /** True if another copy runs a long call, which is much longer than those of this database. */
   isTakenFrom(path: string): boolean {
     const { usage } = this.#deps;
     const running = this.#sent[0]?.path ?? path;
-    if (running === path || (this.runningMs < longCallMs && !usage.hadLongCall(running)))
-      return false;
-    const nowMs = performance.now();
-    return usage.usedMs(running, nowMs) + this.runningMs > 2 * usage.usedMs(path, nowMs);
+    const expectedMs = Math.max(this.runningMs, usage.lastCallMs(running));
+    const ownMs = usage.meanCallMs(path, performance.now());
+    return running !== path && expectedMs > Math.max(longCallMs, 2 * ownMs);
   }
 
   /** Has no effect on a call that cannot stop early. */
@@ -168,7 +169,8 @@ export class Thread {
     const isFirst = waiting.length < 2 || waiting[0]?.name === "release";
     const at = isFirst ? 0 : usage.nextOf(waiting, performance.now());
     const job = waiting[at];
-    const isLong = job !== undefined && job.name !== "release" && usage.hadLongCall(job.path);
+    if (job === undefined) return undefined;
+    const isLong = job.name !== "release" && usage.lastCallMs(job.path) > longCallMs;
     return isLong && this.#sent.length > 0 ? undefined : waiting.splice(at, 1)[0];
   }
 
@@ -197,7 +199,8 @@ export class Thread {
     this.#shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
     this.#shared[sharedSlots.interruptedCall] = -1;
     this.#nextNumber = 0;
-    const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
+    const workerData: WorkerData = { shared: this.#shared, niceness: this.#deps.niceness };
+    const worker = new Worker(url, { ...options, resourceLimits, workerData });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {
       this.#onReply(reply);

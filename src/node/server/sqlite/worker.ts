@@ -1,6 +1,13 @@
 /** A thread that runs SQLite. It responds to each call before it reads the next one. */
 import { parentPort, workerData } from "node:worker_threads";
-import { type Call, movableIn, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import {
+  type Call,
+  movableIn,
+  type Reply,
+  type SentCall,
+  sharedSlots,
+  type WorkerData,
+} from "./calls.js";
 import { failureOf } from "../database/failures.js";
 import { shrinkCache } from "../format-2/views.js";
 import { cachingResidentBytesMax, garbageCheckMs } from "../limits.js";
@@ -8,7 +15,7 @@ import { limitGarbage, readResidentBytes } from "./garbage.js";
 import { Interruption, watchForInterruption } from "../database/interruption.js";
 import { noteDamage } from "../database/notes.js";
 import { connections, operations } from "./operations.js";
-import { ownThreadId } from "./thread-activity.js";
+import { lowerOwnPriority, ownThreadId } from "./thread-activity.js";
 
 function replyTo({ name, path, rest }: Call): Reply {
   try {
@@ -21,7 +28,8 @@ function replyTo({ name, path, rest }: Call): Reply {
   }
 }
 
-const shared = workerData as Int32Array;
+const { shared, niceness } = workerData as WorkerData;
+lowerOwnPriority(niceness);
 Atomics.store(shared, sharedSlots.threadId, ownThreadId());
 
 function serve(call: SentCall): void {
