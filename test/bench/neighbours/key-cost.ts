@@ -4,7 +4,7 @@ import { ratio } from "../bars.js";
 import type { Run } from "../compare.js";
 import { callHttp } from "../ready/http-calls.js";
 import { formatTable, type Part } from "../report.js";
-import { listOf, recordOf } from "../stalls/shapes.js";
+import { listOf } from "../stalls/shapes.js";
 import { median } from "../statistics.js";
 import { bulkBodyOf, LoneNode } from "./lone-node.js";
 
@@ -27,8 +27,9 @@ const titles = {
 type Cost = Readonly<Record<keyof typeof titles, number>>;
 
 export function keyedText(number: number, firstKey = number * keysPerDocumentCount): string {
-  const seen = recordOf(keysPerDocumentCount, (at) => [`user${firstKey + at}`, "yes"]);
-  return JSON.stringify({ n: number, message: "hello", seen });
+  // Objects with new keys would pause this process, which also measures the times.
+  const members = listOf(keysPerDocumentCount, (at) => `"user${firstKey + at}":"yes"`);
+  return `{"n":${number},"message":"hello","seen":{${members.join()}}}`;
 }
 
 export async function compareKeyCost({ lifetime, rounds, say }: Run): Promise<Part> {

@@ -38,14 +38,23 @@ export class RecentSegments {
     return this.#runs.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Returns the sealed segments and the recent ones. If `checkTime` throws, the progress stays. */
-  all(mapping: Mapping, sizes: BlockSizes, checkTime: () => void): MarkedSegment[] {
+  /**
+   * Returns the sealed segments and the recent ones. If `checkTime` throws, the progress stays.
+   *
+   * @param onPage Called more often. If it throws, the last run is lost.
+   */
+  all(
+    mapping: Mapping,
+    sizes: BlockSizes,
+    checkTime: () => void,
+    onPage: () => void,
+  ): MarkedSegment[] {
     const { root, sealed, recent } = this.#view;
     if (mapping.digest !== this.#digest) this.clear();
     this.#digest = mapping.digest;
     while (this.#endKey < root.recentEnd) {
       checkTime();
-      this.#addRun(mapping, sizes);
+      this.#addRun(mapping, sizes, onPage);
     }
     const segments = this.#runs.flatMap((run) => run.segments);
     if (recent.removed.size > this.#removalsCount) {
@@ -59,7 +68,7 @@ export class RecentSegments {
     while (this.#runs.length > 0) this.#dropLast();
   }
 
-  #addRun(mapping: Mapping, sizes: BlockSizes): void {
+  #addRun(mapping: Mapping, sizes: BlockSizes, onPage: () => void): void {
     const view = this.#view;
     const firstNewKey = this.#endKey;
     const pages: Page[] = [];
@@ -81,7 +90,10 @@ export class RecentSegments {
     for (let key = firstNewKey - 1; key >= startKey; key--) pages.unshift(view.recent.page(key));
     // Removed documents stay, so that all threads compute the same scores.
     const { segment: built, rest } = buildSegment(
-      pages.map((page, at) => ({ page, documents: page.documents(), key: startKey + at })),
+      pages.values().map((page, at) => {
+        onPage();
+        return { page, documents: page.documents(), key: startKey + at };
+      }),
       mapping,
       { ...sizes, segmentCostBytesMax: Math.min(sizes.segmentCostBytesMax, recentStepBytesMax) },
     );

@@ -12,6 +12,7 @@ export function newFieldsIn(parts: readonly MarkedSegment[], mapping: Mapping): 
   const fields = new Map<string, NewField>();
   for (const { segment } of parts) {
     for (const [path, samples] of pathsOf(segment)) {
+      if (inspection.isFull && mapping.isOutside(path)) continue;
       const { newFields } = inspection.inspect({ [path]: samples.map(([, ...values]) => values) });
       for (const field of newFields) {
         if (field.isMixed || !fields.has(field.name)) fields.set(field.name, field);

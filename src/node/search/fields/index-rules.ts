@@ -24,7 +24,7 @@ const querySettings = [
 
 export function isRuleSetting(name: string): boolean {
   if (querySettings.includes(name)) return true;
-  return /^index\.(analysis\.|mapping\.(coerce|ignore_malformed)$)/.test(name);
+  return /^index\.(analysis\.|mapping\.(coerce|ignore_malformed|total_fields\.limit)$)/.test(name);
 }
 
 /** Returns a short text that stands for a description of rules in a segment. */

@@ -2,7 +2,13 @@
 import { isJsonObject, type JsonObject } from "../../../common/base/canonical-json.js";
 import { ExactNumber } from "../../../common/base/exact-number.js";
 import type { NewField } from "../../library/engine.js";
-import { documentFieldsMax, fieldNameLengthMax, keywordBytesMax, newFieldsMax } from "../limits.js";
+import {
+  documentFieldsMax,
+  fieldNameLengthMax,
+  keywordBytesMax,
+  mappedFieldsDefaultMax,
+  newFieldsMax,
+} from "../limits.js";
 import { invalidValue, mapperError, preview, RequestError } from "../request-error.js";
 import { GramsBudget } from "./grams-budget.js";
 import { type Field, hasMembers, isStrict, type Mapping, parentsOf } from "./mapping.js";
@@ -29,6 +35,7 @@ interface Path {
 
 export class Inspection {
   readonly #mapping: Mapping;
+  readonly #guessesCountMax: number;
   readonly #paths = new Map<string, Path>();
   /** The first value of a field in the batch decides its type. */
   readonly #guesses = new Map<string, Guess>();
@@ -45,11 +52,18 @@ export class Inspection {
 
   constructor(mapping: Mapping) {
     this.#mapping = mapping;
+    this.#guessesCountMax = guessesCountMaxOf(mapping);
+  }
+
+  /** True if further documents add no field. They can still show that a field is mixed. */
+  get isFull(): boolean {
+    return this.#guesses.size >= this.#guessesCountMax;
   }
 
   inspect(source: JsonObject): Verdict {
     const guessesCount = this.#guesses.size;
-    if (this.#paths.size > documentFieldsMax) this.#paths.clear();
+    // Keys that never repeat should become garbage early, while collecting it is fast.
+    if (this.#paths.size > this.#mapping.fieldsCount + mappedFieldsDefaultMax) this.#paths.clear();
     this.#documentNumber++;
     this.#pathsCount = 0;
     this.#visitMembers("", source);
@@ -200,7 +214,7 @@ export class Inspection {
   #guess(name: string, value: unknown, dynamic: string): Field {
     let guess = this.#guesses.get(name);
     if (guess === undefined) {
-      if (this.#guesses.size >= newFieldsMax || !name.isWellFormed()) return { is: "stored" };
+      if ((this.isFull && !isInfinite(value)) || !name.isWellFormed()) return { is: "stored" };
       const { guesses } = this.#mapping;
       const json = guesses.mappingOf(name, guesses.detect(value));
       const field = this.#mapping.fieldOf(name, json, true, dynamic);
@@ -219,6 +233,16 @@ export class Inspection {
     const mappingJson = known?.mappingJson ?? JSON.stringify({ type: json["type"] ?? "object" });
     this.#newFields.set(name, { name, mappingJson, isMixed: true });
   }
+}
+
+/** Guesses are slow. For a full mapping, one is enough to get the warning of the masters. */
+function guessesCountMaxOf({ rules, fieldsCount }: Mapping): number {
+  const limit = Number(
+    rules.settings["index.mapping.total_fields.limit"] ?? mappedFieldsDefaultMax,
+  );
+  if (fieldsCount >= limit) return 1;
+  // The masters can skip guesses for other limits, so there must be more than they can add.
+  return Math.min(limit - fieldsCount + mappedFieldsDefaultMax, newFieldsMax);
 }
 
 /** True for a number such as 1e999, which no type can hold. */

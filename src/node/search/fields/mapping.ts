@@ -37,6 +37,8 @@ export class Mapping {
   readonly implied: Rule[] = [];
   /** Outside the mapping, only n-grams cause ignored values, and they need a custom analyzer. */
   readonly hasCustomAnalyzers: boolean;
+  /** Includes objects and multi-fields, like the limit of the masters. */
+  readonly fieldsCount: number;
   readonly #context: RuleContext;
   /** The root has an empty name. */
   readonly #fields = new Map<string, Field>();
@@ -60,6 +62,7 @@ export class Mapping {
       detectedFormats: this.guesses.dateFormats,
     };
     this.#add("", mapping, "true");
+    this.fieldsCount = fieldsCountIn(mapping);
   }
 
   get analyzers(): Analyzers {
@@ -184,6 +187,11 @@ export class Mapping {
     if (rule.type === "alias" || rule.type === "constant_keyword") this.implied.push(rule);
     for (const inner of withMultiFields(rule).slice(1)) this.#multiFields.set(inner.name, inner);
   }
+}
+
+function fieldsCountIn(json: JsonObject): number {
+  const members = [...membersOf(json["properties"]), ...membersOf(json["fields"])];
+  return members.reduce((count, [, inner]) => count + 1 + fieldsCountIn(inner), 0);
 }
 
 /** True if the members of an object at this field are separate fields. */

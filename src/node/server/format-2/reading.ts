@@ -71,7 +71,7 @@ export function search(
   const { nowMs = Date.now() } = request;
   return withView(connection, pinned, ({ recent, state }) => {
     sizeCacheForSearches();
-    const segments = recent.all(mapping, sizes, checkTime);
+    const segments = recent.all(mapping, sizes, checkTime, requireUninterrupted);
     const { documentsCount } = state.root;
     const { outsidePathsMax } = sizes;
     const shard = { segments, documentsCount, mapping, nowMs, outsidePathsMax, checkTime };
@@ -109,6 +109,9 @@ function timeCheckOf(request: ShardRequest, untilMs: number): () => void {
 
 export function newFields(connection: Connection, mapping: Mapping, sizes: BlockSizes): NewField[] {
   return withView(connection, undefined, ({ recent }) =>
-    newFieldsIn(recent.all(mapping, sizes, requireUninterrupted), mapping),
+    newFieldsIn(
+      recent.all(mapping, sizes, () => undefined, requireUninterrupted),
+      mapping,
+    ),
   );
 }

@@ -9,13 +9,6 @@ export type Rest<N extends Name> = Operations[N] extends (path: string, ...rest:
   : never;
 export type Result<N extends Name> = ReturnType<Operations[N]>;
 
-export interface WorkerData {
-  /** See {@link sharedSlots}. */
-  readonly shared: Int32Array;
-  /** A higher value leaves more of a busy processor to the other threads. 0 changes nothing. */
-  readonly niceness: number;
-}
-
 export interface Call {
   readonly name: Name;
   readonly path: string;
@@ -26,6 +19,8 @@ export interface SentCall extends Call {
   readonly number: number;
   /** The share of this thread in the open databases of the node. */
   readonly connectionsCountMax: number;
+  /** Relative to the main thread. */
+  readonly niceness: number;
 }
 
 export type Reply = ({ readonly result: unknown } | { readonly failure: Failure }) & {

@@ -22,7 +22,7 @@ import {
 } from "../limits.js";
 import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
 import { DeferredStore } from "./deferred-store.js";
-import { backgroundNiceness, searchNiceness } from "./limits.js";
+import { backgroundNiceness } from "./limits.js";
 import { SharedMaintenance } from "./maintenance.js";
 import { withOwnMemory } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
@@ -137,7 +137,7 @@ function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => voi
     });
   return {
     writer: poolOf(writeThreadsCount, 0.65, { isOrdered: true }),
-    searcher: poolOf(searchThreadsCount, 0.31, { hasReserve: true, niceness: searchNiceness }),
+    searcher: poolOf(searchThreadsCount, 0.31, { hasReserve: true }),
     builder: poolOf(1, 0.02, { niceness: backgroundNiceness }),
     checker: poolOf(1, 0.02, { niceness: backgroundNiceness }),
   };

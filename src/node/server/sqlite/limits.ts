@@ -6,8 +6,10 @@ export const slowCallMs = 20;
 export const longCallMs = 50;
 /** Time after which a search in the reserved thread yields to that of a less busy copy. */
 export const reservedCallMsMax = 120;
+/** A copy stays in the reserved thread for this time after the last long call in the others. */
+export const reservedStayMs = 10_000;
 /** The time that a copy has spent in the threads counts half after this time. */
 export const usageHalfLifeMs = 2000;
-/** All requests need the main thread, so on busy processors these threads yield to it. */
-export const searchNiceness = 5;
+/** On busy processors, rebuilds and the threads with long searches yield to the other threads. */
+export const longCallsNiceness = 7;
 export const backgroundNiceness = 7;

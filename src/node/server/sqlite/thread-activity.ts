@@ -30,8 +30,8 @@ export function ownThreadId(): number {
 
 /** Has no effect on a system without priorities for single threads. */
 export function lowerOwnPriority(niceness: number): void {
-  const threadId = ownThreadId();
-  if (niceness === 0 || threadId < 0) return;
+  const threadId = niceness > 0 ? ownThreadId() : -1;
+  if (threadId < 0) return;
   try {
     setPriority(threadId, Math.min(getPriority(threadId) + niceness, nicenessMax));
   } catch {

@@ -6,7 +6,13 @@
  */
 import { spareThreadsCountMax, threadCheckMs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";
-import { reservedCallMsMax, slowCallMs } from "./limits.js";
+import {
+  longCallMs,
+  longCallsNiceness,
+  reservedCallMsMax,
+  reservedStayMs,
+  slowCallMs,
+} from "./limits.js";
 import { type Job, Thread, type ThreadDeps } from "./thread.js";
 import { ThreadUsage } from "./thread-usage.js";
 
@@ -14,9 +20,9 @@ export interface PoolOptions {
   readonly threadsCount: number;
   /** If true, the calls for one database run in their order, and normally in the same thread. */
   readonly isOrdered: boolean;
-  /** True if the pool may start a reserved thread. It must not be ordered. */
+  /** True if the pool may add a thread, so that one is reserved. It must not be ordered. */
   readonly hasReserve?: boolean;
-  /** For each thread except the reserved one. Default: 0. */
+  /** Default: 0. */
   readonly niceness?: number;
   /** For all threads of the pool together. */
   readonly connectionsCountMax: () => number;
@@ -29,11 +35,13 @@ export class ThreadPool {
   readonly #threads: Thread[] = [];
   /** By path: the threads that may have the database open. */
   readonly #users = new Map<string, Set<Thread>>();
-  /** By path, in an ordered pool. */
+  /** By path: the thread of the last call. It has cached the most for that database. */
   readonly #assigned = new Map<string, Thread>();
   readonly #usage = new ThreadUsage();
   /** One of the threads, once a call has needed it. */
   #reserved: Thread | undefined;
+  /** The last time at which a usual thread was seen with a long call. */
+  #longCallMs = -Infinity;
   #timer: NodeJS.Timeout | undefined;
   #balanceTimer: NodeJS.Timeout | undefined;
 
@@ -90,10 +98,9 @@ export class ThreadPool {
     await Promise.all(this.#threads.map((thread) => thread.stop()));
   }
 
-  #addThread(niceness: number = this.#options.niceness ?? 0): Thread {
-    const { connectionsCountMax, onClosed } = this.#options;
+  #addThread(): Thread {
+    const { connectionsCountMax, onClosed, niceness = 0 } = this.#options;
     const deps: ThreadDeps = {
-      niceness,
       usage: this.#usage,
       onInterrupted: (job) => {
         this.#dispatch({ ...job, wasInterrupted: true });
@@ -108,6 +115,7 @@ export class ThreadPool {
       },
     };
     const thread = new Thread(deps);
+    thread.niceness = niceness;
     this.#threads.push(thread);
     return thread;
   }
@@ -117,17 +125,25 @@ export class ThreadPool {
       const end = (): void => {
         const users = this.#users.get(path);
         if (!thread.hasWorkFor(path)) users?.delete(thread);
-        if (users?.size === 0) for (const paths of [this.#users, this.#usage]) paths.delete(path);
+        if (users?.size === 0) this.#forgetClosed(path);
         resolve();
       };
       this.#add(thread, { name: "release", path, rest: [], resolve: end, isSurplus });
     });
   }
 
+  #forgetClosed(path: string): void {
+    this.#users.delete(path);
+    this.#usage.delete(path);
+    if (!this.#options.isOrdered) this.#assigned.delete(path);
+  }
+
   #dispatch(job: Job): void {
     const { path } = job;
+    if (this.#reserved !== undefined && this.#usual.some(({ runningMs }) => runningMs > longCallMs))
+      this.#longCallMs = performance.now();
     const thread = this.#threadFor(job);
-    if (this.#options.isOrdered) this.#assigned.set(path, thread);
+    this.#assigned.set(path, thread);
     this.#users.set(path, (this.#users.get(path) ?? new Set<Thread>()).add(thread));
     this.#add(thread, job);
     if (this.#options.isOrdered || !this.#hasAlternatives || !thread.hasWaitingWork) return;
@@ -147,7 +163,20 @@ export class ThreadPool {
   #mayUseReserve({ path, wasInterrupted = false }: Job): boolean {
     if (this.#options.hasReserve !== true || wasInterrupted) return false;
     if (this.#reserved?.isStalled === true) return false;
+    // A copy stays in the thread that has indexed its recent rows, until the long calls have ended.
+    const isThere = this.#reserved !== undefined && this.#assigned.get(path) === this.#reserved;
+    if (isThere && performance.now() < this.#longCallMs + reservedStayMs) return true;
     return this.#usual.every((thread) => thread.isTakenFrom(path));
+  }
+
+  /** The long calls get the new thread, because its start and its empty caches delay each call. */
+  #reserve(thread: Thread): Thread {
+    this.#addThread();
+    this.#reserved = thread;
+    this.#longCallMs = performance.now();
+    for (const [path, last] of this.#assigned) if (last === thread) this.#assigned.delete(path);
+    for (const usual of this.#usual) usual.niceness = longCallsNiceness;
+    return thread;
   }
 
   #balance(): void {
@@ -157,10 +186,9 @@ export class ThreadPool {
       if (isReserved && thread.runningMs > reservedCallMsMax) {
         if (thread.someWaiting(({ path }) => thread.isTakenFrom(path))) thread.interrupt();
       }
-      const hasAlternative =
-        this.#usual.some(({ isSlow }) => !isSlow) ||
-        (!isReserved && thread.someWaiting((job) => this.#mayUseReserve(job)));
-      for (const job of hasAlternative ? thread.takeBack() : []) {
+      const mayMove = (job: Job): boolean =>
+        this.#mayUseReserve(job) ? !isReserved : this.#usual.some(({ isSlow }) => !isSlow);
+      for (const job of thread.someWaiting(mayMove) ? thread.takeBack() : []) {
         if (job.name === "release") thread.add(job);
         else this.#dispatch(job);
       }
@@ -184,14 +212,15 @@ export class ThreadPool {
     const blocked = this.#threads.find((thread) => thread.isStalled && thread.hasWorkFor(path));
     const assigned = this.#assigned.get(path);
     if (blocked !== undefined) return blocked;
-    if (assigned?.isStalled === false) return assigned;
+    if (isOrdered && assigned?.isStalled === false) return assigned;
     const running = threads.filter(({ isStalled }) => !isStalled);
     if (running.length === 0) {
       const mayGrow = threads.length < threadsCount + spareThreadsCountMax;
       return mayGrow ? this.#addThread() : (assigned ?? leastBusy(threads));
     }
-    if (this.#mayUseReserve(job)) return (this.#reserved ??= this.#addThread(0));
-    if (!isOrdered) return leastBusy(running);
+    if (this.#mayUseReserve(job))
+      return this.#reserved ?? this.#reserve(assigned ?? leastBusy(running));
+    if (!isOrdered) return leastBusy(running, assigned);
     const all = [...this.#assigned.values()];
     const countOf = (thread: Thread): number => all.filter((one) => one === thread).length;
     return running.reduce((one, other) => (countOf(other) < countOf(one) ? other : one));
@@ -218,8 +247,9 @@ export class ThreadPool {
   }
 }
 
-function leastBusy(threads: readonly Thread[]): Thread {
+function leastBusy(threads: readonly Thread[], preferred?: Thread): Thread {
   const fast = threads.filter(({ isSlow }) => !isSlow);
   const usable = fast.length > 0 ? fast : threads;
-  return usable.reduce((one, other) => (other.callsCount < one.callsCount ? other : one));
+  const loadOf = (thread: Thread): number => 2 * thread.callsCount + Number(thread !== preferred);
+  return usable.reduce((one, other) => (loadOf(other) < loadOf(one) ? other : one));
 }

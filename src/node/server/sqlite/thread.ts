@@ -6,7 +6,7 @@ import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../../common/host/thread-program.js";
 import { largeTextLength, sentCallsCountMax } from "../limits.js";
-import { type Call, type Reply, type SentCall, sharedSlots, type WorkerData } from "./calls.js";
+import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { limitMainGarbage } from "./garbage.js";
 import { longCallMs, slowCallMs } from "./limits.js";
 import { type Activity, activityOf, isActive } from "./thread-activity.js";
@@ -34,8 +34,6 @@ export interface ThreadDeps {
   /** The listener must repeat the call. */
   readonly onInterrupted: (job: Job) => void;
   readonly usage: ThreadUsage;
-  /** See {@link WorkerData}. */
-  readonly niceness: number;
 }
 
 /** V8's default would let each thread keep much more garbage. */
@@ -44,6 +42,8 @@ const resourceLimits = { maxYoungGenerationSizeMb: 6 };
 export class Thread {
   /** True if a call has made no progress between the last two checks. */
   isStalled = false;
+  /** A higher value leaves more of a busy processor to the other threads. It must not fall. */
+  niceness = 0;
   readonly #deps: ThreadDeps;
   #worker: Worker | undefined;
   #shared: Int32Array = new Int32Array();
@@ -153,12 +153,13 @@ export class Thread {
       const worker = (this.#worker ??= this.#start());
       const { name, path, rest } = job;
       const connectionsCountMax = this.#deps.connectionsCountMax();
-      const call: SentCall = { name, path, rest, number: this.#nextNumber, connectionsCountMax };
+      const [number, { niceness }] = [this.#nextNumber, this];
+      const call: SentCall = { name, path, rest, number, connectionsCountMax, niceness };
       worker.postMessage(call);
       worker.ref();
       this.#nextNumber = (this.#nextNumber + 1) | 0;
       if (this.#sent.length === 0) this.#callStartMs = performance.now();
-      this.#sent.push({ ...job, number: call.number });
+      this.#sent.push({ ...job, number });
     }
   }
 
@@ -199,8 +200,7 @@ export class Thread {
     this.#shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
     this.#shared[sharedSlots.interruptedCall] = -1;
     this.#nextNumber = 0;
-    const workerData: WorkerData = { shared: this.#shared, niceness: this.#deps.niceness };
-    const worker = new Worker(url, { ...options, resourceLimits, workerData });
+    const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {
       this.#onReply(reply);

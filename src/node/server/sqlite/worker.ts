@@ -1,13 +1,6 @@
 /** A thread that runs SQLite. It responds to each call before it reads the next one. */
 import { parentPort, workerData } from "node:worker_threads";
-import {
-  type Call,
-  movableIn,
-  type Reply,
-  type SentCall,
-  sharedSlots,
-  type WorkerData,
-} from "./calls.js";
+import { type Call, movableIn, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { failureOf } from "../database/failures.js";
 import { shrinkCache } from "../format-2/views.js";
 import { cachingResidentBytesMax, garbageCheckMs } from "../limits.js";
@@ -28,13 +21,16 @@ function replyTo({ name, path, rest }: Call): Reply {
   }
 }
 
-const { shared, niceness } = workerData as WorkerData;
-lowerOwnPriority(niceness);
+const shared = workerData as Int32Array;
 Atomics.store(shared, sharedSlots.threadId, ownThreadId());
+
+let niceness = 0;
 
 function serve(call: SentCall): void {
   const { number, connectionsCountMax } = call;
   if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number) return;
+  lowerOwnPriority(call.niceness - niceness);
+  niceness = call.niceness;
   watchForInterruption(() => Atomics.load(shared, sharedSlots.interruptedCall) === number);
   const reply = replyTo(call);
   const surplusPaths = connections.trim(connectionsCountMax);
