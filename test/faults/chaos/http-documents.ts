@@ -23,7 +23,7 @@ import { type ChaosCluster, grpcAddress } from "./cluster.js";
 import type { ChaosDataNodes } from "./data-nodes.js";
 import { answerOf, type DocumentBody, requestOf } from "./document-calls.js";
 import { activeIdsCount, backOffMs, callsPerIdMax, healWithinMs } from "./limits.js";
-import { httpClientsCount, httpTimeoutMs, thinkMs } from "./limits.js";
+import { httpClientsCount, httpTimeoutMs, rewritePauseMs, thinkMs } from "./limits.js";
 import type { Recorder } from "./recorder.js";
 import { isSameShard, replicatedShards, type ShardPlace } from "./shard-routing.js";
 import { Transfers } from "./transfers.js";
@@ -34,6 +34,9 @@ const actions: readonly DocumentCall["action"][] = [
   ...(["read", "read", "read", "index", "index", "delete", "delete"] as const),
   ...(["create", "update", "upsert"] as const),
 ];
+
+/** Each document has this word. */
+const countLine = (index: string): string => `GET /${index}/_count?q=word`;
 
 export interface HttpDocumentsDeps {
   readonly cluster: ChaosCluster;
@@ -89,7 +92,27 @@ export class HttpDocuments {
       }
     };
     const clients = Array.from({ length: httpClientsCount }, runClient);
-    await Promise.all([...clients, this.#transfers.run(stop)]);
+    await Promise.all([...clients, this.#transfers.run(stop), this.#rewrite(stop)]);
+  }
+
+  /** Each write has a new key, so these requests rewrite and search segments with many keys. */
+  async #rewrite(stop: AbortSignal): Promise<void> {
+    while (!stop.aborted) {
+      await wait(rewritePauseMs);
+      const index = this.#anyOf(Object.keys(indices));
+      for (const line of [`POST /${index}/_forcemerge?only_expunge_deletes`, countLine(index)]) {
+        const response = await this.#client.send(this.#anyUrl(), line).catch(() => undefined);
+        if (response?.status === 400 || response?.status === 500)
+          this.#findings.add(`a node responded to ${line} with ${JSON.stringify(response)}`);
+      }
+    }
+  }
+
+  async #countInAllFields(): Promise<number | undefined> {
+    type Counted = { readonly count: number; readonly _shards?: { readonly failed: number } };
+    const line = countLine(Object.keys(indices).join());
+    const response = await this.#client.send<Counted>(this.#anyUrl(), line);
+    return response?.body._shards?.failed === 0 ? response.body.count : undefined;
   }
 
   /** Reads each document once more, kills the nodes, and returns the problems. */
@@ -102,6 +125,13 @@ export class HttpDocuments {
       const { result } = await eventually(`${id} is read`, () => this.#call(0, call), healWithinMs);
       if (result === "found") presentCount += 1;
     }
+    const count = await eventually(
+      "a search succeeds",
+      () => this.#countInAllFields(),
+      healWithinMs,
+    );
+    if (count !== presentCount)
+      this.#findings.add(`a search in all fields finds ${count} of ${presentCount} documents`);
     const problems = await this.#compareCopies(await this.#untilStarted(), presentCount);
     const result = checkLinearizable(documentModel, this.#history);
     this.#verdict = `${result.verdict} for ${String(result.partitionsCount)} IDs`;

@@ -87,3 +87,6 @@ export const registrationSuspendAfterMs = 4000;
 /** Time limits for an operator's call and for a replacement. */
 export const adminTimeoutMs = 8000;
 export const replaceWithinMs = 25_000;
+
+/** Pause between two requests that rewrite the segments of an index. */
+export const rewritePauseMs = 5000;

@@ -4,7 +4,7 @@ import { type BlockSizes, recentStepBytesMax } from "../limits.js";
 import { bufferOf } from "./bytes.js";
 import { MarkedSegment, markIn } from "./marked-segment.js";
 import type { Page } from "./page.js";
-import { buildSegment } from "./segment-builder.js";
+import { buildSegment, type KeptPage } from "./segment-builder.js";
 import { SegmentBytes } from "./segment-bytes.js";
 import { Segment } from "./segment.js";
 import type { ShardView } from "./shard-view.js";
@@ -90,10 +90,7 @@ export class RecentSegments {
     for (let key = firstNewKey - 1; key >= startKey; key--) pages.unshift(view.recent.page(key));
     // Removed documents stay, so that all threads compute the same scores.
     const { segment: built, rest } = buildSegment(
-      pages.values().map((page, at) => {
-        onPage();
-        return { page, documents: page.documents(), key: startKey + at };
-      }),
+      allDocumentsIn(pages, startKey, onPage),
       mapping,
       { ...sizes, segmentCostBytesMax: Math.min(sizes.segmentCostBytesMax, recentStepBytesMax) },
     );
@@ -113,5 +110,16 @@ export class RecentSegments {
     if (run === undefined) return;
     for (const { segment } of run.segments) segment.bytes.clear();
     this.#endKey = run.startKey;
+  }
+}
+
+function* allDocumentsIn(
+  pages: readonly Page[],
+  startKey: number,
+  onPage: () => void,
+): Generator<KeptPage & { readonly key: number }> {
+  for (const [at, page] of pages.entries()) {
+    onPage();
+    yield { page, documents: page.documents(), key: startKey + at };
   }
 }

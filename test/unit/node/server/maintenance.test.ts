@@ -67,6 +67,12 @@ it("the recent rows of all copies have one limit, which only delays the large on
   expect([shared.firstBlocks, shared.laterBlocks]).toEqual([0, 0]);
 });
 
+it("a copy with less than an equal share of the recent rows does not wait for a larger one", () => {
+  const shared = new SharedMaintenance();
+  const copies = [4, 2 * recentBlocksCountMax].map((blocks) => new Copy(shared).add(blocks));
+  expect(copies.map(({ maintenance }) => maintenance.isBehind)).toEqual([false, true]);
+});
+
 it.each([
   [2, 0.5],
   [4 * searchedBlocksCountMax, 0],

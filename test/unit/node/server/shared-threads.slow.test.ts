@@ -8,6 +8,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { SqliteEngine } from "../../../../src/node/server/sqlite/engine.js";
 import { batchesName } from "../../../../src/node/server/database/notes.js";
+import { cancelSearch } from "../../../../src/node/server/database/cancellation.js";
 import { databaseNameOf } from "../../../../src/node/server/database/files.js";
 import { testEngine, TestShard } from "../../../support/node/test-shard.js";
 import { tinyBlocks } from "../../../support/node/tiny-blocks.js";
@@ -113,4 +114,31 @@ describe.each([1, 2])("in format %i", (format) => {
       expect(await shards[0]?.search({ size: 0 })).toMatchObject({ total: 80 / count });
     },
   );
+});
+
+it.each([1, 4])("slow searches in %i copies do not delay another copy", patience, async (count) => {
+  const engine = engineWith({ searchMsMax: 100_000 });
+  const quiet = await TestShard.open(engine);
+  await quiet.put({ a: { n: 1 } });
+  const text = Array.from({ length: 30_000 }, () => randomBytes(12).toString("hex")).join(" ");
+  const slow = await Promise.all(Array.from({ length: count }, () => TestShard.open(engine)));
+  for (const shard of slow) await shard.put({ a: { text }, b: { text } });
+  await quiet.find({ match_all: {} });
+  const searchIds = [1, 2, 3, 4].map((id) => 10 * count + id);
+  const searches = searchIds.map((searchId, at) => {
+    // Each pattern reads all words, and no two are equal.
+    const should = Array.from({ length: 1000 }, (_, n) => ({
+      wildcard: { text: `*${at}*x${n}*` },
+    }));
+    return (slow[at % count] ?? expect.unreachable()).search({
+      query: { bool: { should } },
+      searchId,
+    });
+  });
+  for (let round = 0; round < 20; round++)
+    expect(await quiet.find({ term: { n: 1 } })).toEqual(["a"]);
+  for (const searchId of searchIds) cancelSearch(searchId);
+  // They were still running, also those that had to change their thread.
+  const cancelled = { kind: "rejected", type: "timeout_exception" };
+  expect(await Promise.all(searches)).toMatchObject(searchIds.map(() => cancelled));
 });
