@@ -62,7 +62,7 @@ it(
     const [port = 0] = await freePorts(1);
     symlinkSync(node.dataDir, join(cluster.directory, "second"));
     const second = cluster.addNode("second", port);
-    expect((await second.exit()).code).not.toBe(exitCode.ok);
+    expect((await second.exit()).code).not.toBe(exitCode.clean);
     expect(second.log()).toContain("another process uses the data directory");
 
     expect((await send(node, "DELETE /logs-1")).status).toBe(200);

@@ -54,6 +54,10 @@ export function isRejection(thrown: unknown): boolean {
   return rejectionCodes.includes(statusOf(thrown));
 }
 
+export function isUnknownMethod(thrown: unknown): boolean {
+  return statusOf(thrown) === status.UNIMPLEMENTED;
+}
+
 export class DiskFullError extends CallError {
   constructor(message: string) {
     super(status.RESOURCE_EXHAUSTED, message);

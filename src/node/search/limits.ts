@@ -23,7 +23,7 @@ export const sortKeysMax = 16;
 /** Maximum number of new fields that one batch or one copy reports. */
 export const newFieldsMax = 10_000;
 /** The default of `index.mapping.total_fields.limit`. */
-export const mappedFieldsDefaultMax = 1000;
+export const defaultMappedFieldsCountMax = 1000;
 /** Part of the disk format: a longer path in a `flat_object` is stored with a digest. */
 export const flatPathLengthMax = 128;
 /** Part of the disk format: maximum number of documents and markers in a segment. */

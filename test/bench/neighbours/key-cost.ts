@@ -26,7 +26,10 @@ const titles = {
 
 type Cost = Readonly<Record<keyof typeof titles, number>>;
 
-export function keyedText(number: number, firstKey = number * keysPerDocumentCount): string {
+export function keyedText(
+  number: number,
+  firstKey: number = number * keysPerDocumentCount,
+): string {
   // Objects with new keys would pause this process, which also measures the times.
   const members = listOf(keysPerDocumentCount, (at) => `"user${firstKey + at}":"yes"`);
   return `{"n":${number},"message":"hello","seen":{${members.join()}}}`;

@@ -3,7 +3,7 @@ import { ignoredColumn } from "../fields/indexers.js";
 import { keyOfText, type KeyRange, keysWithStart, onlyKey } from "../fields/keys.js";
 import { hasMembers, isWithin, type Mapping, parentsOf } from "../fields/mapping.js";
 import type { ColumnName } from "../fields/rule.js";
-import { allPaths } from "./samples.js";
+import { allPaths } from "./segment-paths.js";
 
 export interface ColumnScope {
   readonly isWanted: (column: ColumnName) => boolean;

@@ -1,7 +1,7 @@
 /**
- * Builds the columns of the fields in some sources, and the list of their paths. Of the paths outside
- * the mapping, only the first ones get columns: the mapping usually gains these a moment later. The
- * signatures omit the others, so a search derives their columns.
+ * Builds the columns of the fields in some sources, and the list of their paths. Of the paths
+ * outside the mapping, only the first ones get columns: the mapping usually gains these a moment
+ * later. The signatures omit the others, so a search derives their columns.
  */
 import type { JsonObject } from "../../../common/base/canonical-json.js";
 import { indexersOf, type Shape } from "../fields/indexers.js";

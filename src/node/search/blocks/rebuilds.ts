@@ -4,8 +4,8 @@
  * remove documents by number, so their marks also apply to the new segments.
  *
  * A rebuild ends when its one new segment is full. So it delays the other copies only briefly, and
- * its progress is durable: the remaining rows stay recent, and the remaining documents stay in their
- * old segment, where the moved ones get marks.
+ * its progress is durable: the remaining rows stay recent, and the remaining documents stay in
+ * their old segment, where the moved ones get marks.
  */
 import { Buffer } from "node:buffer";
 import { assert } from "../../../common/base/assert.js";

@@ -1,18 +1,13 @@
 /** The values with which a segment describes each of its paths. */
-import { parseJson } from "../../../common/base/exact-number.js";
 import { defaultKeywordLengthMax } from "../fields/guesses.js";
 import type { Shape } from "../fields/indexers.js";
-import { type KeyRange, keysWithStart, textOfKey } from "../fields/keys.js";
 import { isScalar } from "../fields/scalars.js";
-import { Dictionary } from "./dictionary.js";
-import type { Segment } from "./segment.js";
 
 /** The first value of a path with this shape, and some later ones that may not fit its type. */
 export type Sample = [shape: Shape, ...values: unknown[]];
 
 /** Stands for a long string. A path has this sample if `.keyword` omits one of its values. */
 export const longText = "a long text";
-export const allPaths: readonly KeyRange[] = [keysWithStart("")];
 
 const sampleLengthMax = 64;
 const samplesCountMax = 8;
@@ -42,21 +37,4 @@ function sampleOf(value: unknown): unknown {
   if (!isScalar(value)) return value === null ? null : {};
   if (String(value).length <= sampleLengthMax) return value;
   return typeof value === "string" ? longText : 0.5;
-}
-
-/** Yields each path in these ranges once, with its samples. */
-export function* pathsOf(
-  { bytes, head }: Segment,
-  ranges: readonly KeyRange[] = allPaths,
-): Generator<readonly [string, readonly Sample[]]> {
-  const paths = new Dictionary(bytes, head.paths);
-  let ordinal = 0;
-  for (const [start, end] of ranges
-    .map((range) => paths.ordinalsOf(range))
-    .sort(([a], [b]) => a - b)) {
-    for (ordinal = Math.max(ordinal, start); ordinal < end; ordinal++) {
-      const samples = parseJson(bytes.read(paths.entryAt(ordinal).payload).toString());
-      yield [textOfKey(paths.keyAt(ordinal)), samples as Sample[]];
-    }
-  }
 }

@@ -13,7 +13,7 @@ import type { Cost } from "./collections.js";
 import { type ColumnScope, scopeOfName, scopeWithin } from "./column-scopes.js";
 import { ColumnsBuilder, type DerivedColumns } from "./columns-builder.js";
 import { type OutsideValues, outsideValuesOf } from "./outside-values.js";
-import { allPaths } from "./samples.js";
+import { allPaths } from "./segment-paths.js";
 import type { Segment } from "./segment.js";
 import { sourcesIn } from "./sources.js";
 import { type Needed, neededColumns } from "./stored-columns.js";

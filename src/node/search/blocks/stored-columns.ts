@@ -6,7 +6,7 @@ import { type ColumnName, guessMarkOf, isDate } from "../fields/rule.js";
 import type { ColumnScope } from "./column-scopes.js";
 import { Dictionary } from "./dictionary.js";
 import type { StoredColumn } from "./fields-builder.js";
-import { pathsOf } from "./samples.js";
+import { pathsOf } from "./segment-paths.js";
 import type { Segment } from "./segment.js";
 import { Signatures } from "./signatures.js";
 import type { ColumnHead } from "./value-column.js";

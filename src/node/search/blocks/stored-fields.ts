@@ -4,7 +4,7 @@ import { Inspection } from "../fields/inspection.js";
 import type { Mapping } from "../fields/mapping.js";
 import { newFieldsMax } from "../limits.js";
 import type { MarkedSegment } from "./marked-segment.js";
-import { pathsOf } from "./samples.js";
+import { pathsOf } from "./segment-paths.js";
 
 /** Reads only the samples of the segments. The oldest value of a field decides its type. */
 export function newFieldsIn(parts: readonly MarkedSegment[], mapping: Mapping): NewField[] {

@@ -5,7 +5,7 @@ import { hasMembers, isUnmapped, type Mapping } from "../fields/mapping.js";
 import type { Rule } from "../fields/rule.js";
 import { SourceWalker } from "../fields/source-walker.js";
 import { StandIns } from "../fields/stand-ins.js";
-import { pathsOf } from "./samples.js";
+import { pathsOf } from "./segment-paths.js";
 import type { Segment } from "./segment.js";
 import { sourcesIn } from "./sources.js";
 

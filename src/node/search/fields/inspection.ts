@@ -6,7 +6,7 @@ import {
   documentFieldsMax,
   fieldNameLengthMax,
   keywordBytesMax,
-  mappedFieldsDefaultMax,
+  defaultMappedFieldsCountMax,
   newFieldsMax,
 } from "../limits.js";
 import { invalidValue, mapperError, preview, RequestError } from "../request-error.js";
@@ -63,7 +63,8 @@ export class Inspection {
   inspect(source: JsonObject): Verdict {
     const guessesCount = this.#guesses.size;
     // Keys that never repeat should become garbage early, while collecting it is fast.
-    if (this.#paths.size > this.#mapping.fieldsCount + mappedFieldsDefaultMax) this.#paths.clear();
+    if (this.#paths.size > this.#mapping.fieldsCount + defaultMappedFieldsCountMax)
+      this.#paths.clear();
     this.#documentNumber++;
     this.#pathsCount = 0;
     this.#visitMembers("", source);
@@ -238,11 +239,11 @@ export class Inspection {
 /** Guesses are slow. For a full mapping, one is enough to get the warning of the masters. */
 function guessesCountMaxOf({ rules, fieldsCount }: Mapping): number {
   const limit = Number(
-    rules.settings["index.mapping.total_fields.limit"] ?? mappedFieldsDefaultMax,
+    rules.settings["index.mapping.total_fields.limit"] ?? defaultMappedFieldsCountMax,
   );
   if (fieldsCount >= limit) return 1;
   // The masters can skip guesses for other limits, so there must be more than they can add.
-  return Math.min(limit - fieldsCount + mappedFieldsDefaultMax, newFieldsMax);
+  return Math.min(limit - fieldsCount + defaultMappedFieldsCountMax, newFieldsMax);
 }
 
 /** True for a number such as 1e999, which no type can hold. */

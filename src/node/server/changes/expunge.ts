@@ -1,9 +1,7 @@
 /** Lets all copies of some indices rewrite their segments without the deleted documents. */
-import { status } from "@grpc/grpc-js";
-
 import { forEachLimited } from "../../../common/host/for-each-limited.js";
 import type { AssembledNode } from "../../library/assembly.js";
-import { statusOf, textOf } from "../../library/call-error.js";
+import { isUnknownMethod, textOf } from "../../library/call-error.js";
 import type { IndexView } from "../../library/routing/cluster-view.js";
 import { expungedCopiesCountMax, expungeMsMax } from "./limits.js";
 
@@ -30,7 +28,7 @@ export async function expunge(
       const request = { node_id: nodeId, index_uuid: index.uuid, shard_id: shard };
       await peers.expungeCopy(address, request, { deadlineMs: expungeMsMax, signal });
     } catch (error) {
-      const why = statusOf(error) === status.UNIMPLEMENTED ? "upgrade that node" : textOf(error);
+      const why = isUnknownMethod(error) ? "upgrade that node" : textOf(error);
       const reason = `node [${nodeId}] has not rewritten its copy: ${why}`;
       failures.push({
         shard,

@@ -35,8 +35,8 @@ export function schemaChecksum(database: DatabaseSync): number {
 }
 
 /**
- * The first connection creates a file for the index of the write-ahead log. On a full disk, it keeps
- * that index in memory instead, where the later connections of this process find it.
+ * The first connection creates a file for the index of the write-ahead log. On a full disk, it
+ * keeps that index in memory instead, where the later connections of this process find it.
  */
 function openDatabase(path: string): DatabaseSync {
   // A connection waits for a lock only while another one opens or closes the file.

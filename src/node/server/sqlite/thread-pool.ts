@@ -1,8 +1,9 @@
 /**
  * Spreads the calls of all copies over some threads. If a call stalls, the other copies move to
  * another thread, so that one hanging file blocks only its own copy. Calls without an order also
- * leave a thread whose call is only slow. If busy copies have taken all threads with long calls, the
- * other copies get a reserved thread. A long call there is interrupted, and repeated in a usual one.
+ * leave a thread whose call is only slow. If busy copies have taken all threads with long calls,
+ * the other copies get a reserved thread. A long call there is interrupted, and repeated in a usual
+ * one.
  */
 import { spareThreadsCountMax, threadCheckMs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";

@@ -31,8 +31,8 @@ export class ThreadUsage {
   }
 
   /**
-   * Returns the position of the next call. A copy yields to later calls of other copies, but at most
-   * for the time that it has used, so none starves. The calls of one copy keep their order.
+   * Returns the position of the next call. A copy yields to later calls of other copies, but at
+   * most for the time that it has used, so none starves. The calls of one copy keep their order.
    *
    * @param waiting In the order of their arrival.
    */
