@@ -91,11 +91,12 @@ export class LocalShard {
     this.#grow(newFields(this.#connection("searcher"), this.#parsed.mapping, this.sizes));
   }
 
-  /** Returns a function that commits the result. */
-  build(goal: Goal): () => void {
+  /** Returns a function that commits the result, and returns the next `belowNumber`. */
+  build(goal: Goal): () => number | undefined {
     const built = build(this.#connection("builder"), goal, this.#parsed.mapping, this.sizes);
     return () => {
       if (built !== undefined) applyRebuilt(this.#connection("writer"), built.rebuilt);
+      return built?.belowNumber;
     };
   }
 

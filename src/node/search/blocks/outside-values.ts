@@ -88,7 +88,8 @@ function variantsOf(values: readonly Value[], number: Rule): Variant[] {
     if (rule.kind === "number") traits |= pairTraits.hasNumber;
     if (isDate(rule)) traits |= pairTraits.hasDate;
   }
-  const isOpen = ({ shape, rule }: Value): boolean => shape === "digits" && rule.kind === "text";
+  const isOpen = ({ given, shape, rule }: Value): boolean =>
+    shape === "digits" && rule.kind === "text" && keyOf(number, given) !== undefined;
   if (!values.some(isOpen)) return [{ values, traits }];
   const numbers = values.map((one) => (isOpen(one) ? { ...one, rule: number } : one));
   return [

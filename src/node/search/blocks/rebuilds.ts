@@ -112,6 +112,16 @@ function rewriteOf(
   return start < 0 ? undefined : { start, end: start + 1 };
 }
 
+/**
+ * Returns the next `belowNumber` after a rewrite. The rest of its segment stays below it, even if a
+ * merge then takes more documents from its start.
+ */
+export function uncheckedEndOf({ sealed }: ShardView, task: Task, rebuilt: Rebuilt): number {
+  const rest = rebuilt.end < task.end ? sealed[rebuilt.end]?.segment : undefined;
+  if (rest === undefined) return sealed[task.start]?.segment.facts.firstNumber ?? 0;
+  return rest.numberAt(rest.facts.slotsCount - 1) + 1;
+}
+
 /** Changes nothing. */
 export function rebuild(view: ShardView, task: Task, mapping: Mapping, sizes: BlockSizes): Rebuilt {
   const { root, sealed } = view;

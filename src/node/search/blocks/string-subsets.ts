@@ -8,6 +8,7 @@ import { textOfKey } from "../fields/keys.js";
 import { hasMembers, isUnmapped, type Mapping } from "../fields/mapping.js";
 import type { ColumnName, Rule, Subset } from "../fields/rule.js";
 import { type Receiver, SourceWalker } from "../fields/source-walker.js";
+import { keyOf } from "../fields/values.js";
 import type { Cost } from "./collections.js";
 import { scopeOfName } from "./column-scopes.js";
 import { ColumnsBuilder, type DerivedColumns } from "./columns-builder.js";
@@ -66,7 +67,7 @@ function fittingOf(fields: Fields, field: Rule): Fitting {
   const some = isComplete ? "some, in keywords" : "some";
   if (kind === "number") {
     if (!has("digits")) return "none";
-    return has("string") ? some : "all";
+    return samples.every((sample) => provesNumbers(sample, field)) ? "all" : some;
   }
   const own = fields.column({ name, kind });
   if (own === undefined) return "none";
@@ -75,6 +76,13 @@ function fittingOf(fields: Fields, field: Rule): Fitting {
   const counts = [keywords?.head.keysCount, own.head.documentsCount];
   const isOneEach = isComplete && counts.every((count) => count === words.head.length);
   return hasOnlyStrings && isOneEach ? "all" : some;
+}
+
+/** One sample stands for all digits that are no safe integer, and "12e4567" fits no number. */
+function provesNumbers([shape, ...values]: Sample, field: Rule): boolean {
+  const fits = (value: unknown): boolean =>
+    Number.isSafeInteger(Number(value)) && keyOf(field, value) !== undefined;
+  return shape === "digits" ? values.every(fits) : shape !== "string";
 }
 
 /** Returns undefined if the column may omit or change a string. */

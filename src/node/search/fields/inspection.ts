@@ -173,6 +173,7 @@ export class Inspection {
   #introduceOnce(name: string, parent: string, value: unknown): Field {
     const known = value === null ? this.#introducedByNull : this.#introduced;
     let field = known.get(name);
+    if (field?.is === "stored" && isInfinite(value)) return this.#introduce(name, parent, value);
     if (field === undefined) known.set(name, (field = this.#introduce(name, parent, value)));
     return field;
   }
@@ -192,10 +193,15 @@ export class Inspection {
         } else this.#noteMixed(aroundName, around.json);
         return { is: "stored" };
       }
-      if (nextValue === null) return { is: "stored" };
+      if (nextValue === null || !this.#mayGuess(next, value)) return { is: "stored" };
       [around, aroundName] = [this.#guess(next, nextValue, around.dynamic), next];
     }
     return around;
+  }
+
+  /** A number that no type can hold always gets a guess, which rejects it. */
+  #mayGuess(name: string, value: unknown): boolean {
+    return !this.isFull || this.#guesses.has(name) || isInfinite(value);
   }
 
   #isAllowed(dynamic: string, name: string, value: unknown): boolean {
@@ -215,7 +221,7 @@ export class Inspection {
   #guess(name: string, value: unknown, dynamic: string): Field {
     let guess = this.#guesses.get(name);
     if (guess === undefined) {
-      if ((this.isFull && !isInfinite(value)) || !name.isWellFormed()) return { is: "stored" };
+      if (!name.isWellFormed()) return { is: "stored" };
       const { guesses } = this.#mapping;
       const json = guesses.mappingOf(name, guesses.detect(value));
       const field = this.#mapping.fieldOf(name, json, true, dynamic);

@@ -11,7 +11,7 @@ import { invalidValue } from "../request-error.js";
 import { bestOf, boolOf, none, noWords } from "./clause.js";
 import type { Bounds, FieldQueries, Format2Queries, MatchOptions, RangeOptions } from "./clause.js";
 import type { Comparing } from "./cross-fields.js";
-import { FieldNames, type NamedTarget } from "./field-names.js";
+import { FieldNames, type NamedTarget, plainNameOf } from "./field-names.js";
 import { format2QueriesOf } from "./format-2-queries.js";
 import { mayFit, MisfitError } from "./key-ranges.js";
 import { childrenOf, type Clause, type Leaf } from "./leaves.js";
@@ -78,7 +78,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     if (hasMath && !isDate(rule)) {
       if (acceptsPath !== undefined || ![rule, ...fallbacks].some(this.#context.hasValues))
         return none;
-      throw dateMathError(this.#names.plainNameOf(name), dateAdviceOf(this.#context));
+      throw dateMathError(plainNameOf(name), dateAdviceOf(this.#context));
     }
     const own = (): Clause => this.#onOwn(target, (clauses) => clauses.range(bounds, options));
     const isTyped = !rule.isGuessed || hasMath;
@@ -110,7 +110,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     if (given === "_index") return { is: "all" };
     const standIn = this.#names.isFromPattern(given) ? this.#targetOf(given) : undefined;
     if (standIn?.acceptsPath !== undefined) return forPaths(standIn, presenceOf([standIn.rule]));
-    const name = realNameOf(this.#names.plainNameOf(given), mapping);
+    const name = realNameOf(plainNameOf(given), mapping);
     return name === undefined ? none : this.#exists(name);
   }
 

@@ -3,6 +3,7 @@ import type { JsonObject } from "../../../common/base/canonical-json.js";
 import type { Scalar } from "../fields/scalars.js";
 import { bestOf, bestWithWords, boosted, type FieldList, type MatchOptions } from "./clause.js";
 import { none, type Query } from "./clause.js";
+import { plainNameOf } from "./field-names.js";
 import { MisfitError } from "./key-ranges.js";
 import { boostOf, type Context, format2Of } from "./query-type.js";
 import { listOf, scalarOf, UnsuitedFieldError } from "./syntax.js";
@@ -34,15 +35,19 @@ export function boostsOf<Leaf>(
   const given = new Map(
     entries.map((entry) => entry.split("^", 2)).map(([name = "", boost]) => [name, boostOf(boost)]),
   );
-  const boosts = new Map<string, number>();
+  const fields = new Map<string, readonly [name: string, boost: number]>();
   for (const [pattern, boost] of given) {
     const names = namesOf(pattern, context);
     context.budget.countFields(context.owner, names.length, "");
     for (const name of names) {
-      boosts.set(name, Math.min((boosts.get(name) ?? 1) * boost, Number.MAX_VALUE));
+      const plain = plainNameOf(name);
+      const [known, earlier] = fields.get(plain) ?? [name, 1];
+      // A field that one entry spells out counts as named.
+      const kept = known === plain ? known : name;
+      fields.set(plain, [kept, Math.min(earlier * boost, Number.MAX_VALUE)]);
     }
   }
-  return boosts;
+  return new Map(fields.values());
 }
 
 /** Returns the fields that a name or a pattern stands for. */

@@ -24,6 +24,11 @@ const mark = "\ud800";
 const standInName = new RegExp(`^${mark}${mark}(\\d+):(.*)$`, "s");
 const keywordEnd = ".keyword";
 
+/** Removes the mark of a found field. */
+export function plainNameOf(name: string): string {
+  return name.startsWith(mark) ? name.slice(mark.length) : name;
+}
+
 export class FieldNames {
   readonly #context: QueryContext;
   #all: readonly string[] | undefined;
@@ -75,11 +80,6 @@ export class FieldNames {
     if (target === undefined) return undefined;
     const rule = withMultiFields(target.rule).find((one) => one.name === target.rule.name + suffix);
     return rule && { ...target, rule };
-  }
-
-  /** Removes the mark of a found field. */
-  plainNameOf(name: string): string {
-    return name.startsWith(mark) ? name.slice(mark.length) : name;
   }
 
   #namesMatching(pattern: string): string[] {

@@ -7,6 +7,7 @@ import {
   recentBlocksOf,
   sealingOf,
   type Task,
+  uncheckedEndOf,
   updateOf,
 } from "../../search/blocks/rebuilds.js";
 import type { ShardView } from "../../search/blocks/shard-view.js";
@@ -67,9 +68,7 @@ export function build(
     const task = taskOf(view, goal, mapping, sizes);
     if (task === undefined) return undefined;
     const rebuilt = rebuild(view, task, mapping, sizes);
-    const rest = task.start < task.end ? rebuilt.changes.get(rebuilt.end) : undefined;
-    const firstNumber = view.layout[task.start]?.firstNumber ?? 0;
-    return { rebuilt, belowNumber: rest === undefined ? firstNumber : rest.firstNumber + 1 };
+    return { rebuilt, belowNumber: uncheckedEndOf(view, task, rebuilt) };
   } finally {
     forgetView(connection);
   }

@@ -55,6 +55,7 @@ export const noBacklog: Backlog = {
   recentEnd: 0,
 };
 const noRules = new ParsedRules(emptyRules);
+const closedError = (): Error => new Error("the copy was closed");
 
 export class Maintenance {
   readonly #deps: MaintenanceDeps;
@@ -78,6 +79,7 @@ export class Maintenance {
   #burstTimer: NodeJS.Timeout | undefined;
   #burstEndMs = 0;
   #searchedAtMs = -Infinity;
+  #isClosed = false;
 
   constructor(deps: MaintenanceDeps) {
     this.#deps = deps;
@@ -107,6 +109,7 @@ export class Maintenance {
 
   /** Resolves when no segment has a document that was removed before this call. */
   async expunge(): Promise<void> {
+    if (this.#isClosed) throw closedError();
     this.#failure = undefined;
     this.#dueRecentEnd = this.#backlog.recentEnd;
     this.#cleanup = { is: "cleanup", belowNumber: Infinity, shareMax: 0 };
@@ -171,7 +174,8 @@ export class Maintenance {
 
   /** Must follow the last call of the copy. */
   close(): void {
-    this.#failure = { error: new Error("the copy was closed") };
+    this.#isClosed = true;
+    this.#failure = { error: closedError() };
     this.noteBacklog(noBacklog);
   }
 

@@ -11,7 +11,7 @@ import { emptyRules, type IndexRules } from "../../../../src/node/search/fields/
 import { Mapping } from "../../../../src/node/search/fields/mapping.js";
 import { defaultBlockSizes } from "../../../../src/node/search/limits.js";
 import { PendingColumnError } from "../../../../src/node/search/request-error.js";
-import { declaring, openShard } from "./opened-shard.js";
+import { declaring, openShard, withValues } from "./opened-shard.js";
 
 const source = {
   a: "text",
@@ -108,4 +108,17 @@ it("a search does not derive a column that would fill the memory", () => {
   const rules = { ...emptyRules, settings, ...declaring({ type: "text", analyzer: "grams" }) };
   const column = { name: "a", kind: "text" } as const;
   expect(() => fieldsOf(segment, rules).column(column)).toThrow(PendingColumnError);
+});
+
+it("an update continues with the rest of a segment after another rebuild has shortened it", () => {
+  const shard = withValues(openShard(declaring({ type: "long" })), [1, 2, 3, 4, 5, 6, 7, 8]);
+  shard.sizes = { ...shard.sizes, pageBytesTarget: 1 };
+  shard.seal();
+  shard.change(declaring({ type: "keyword" }));
+  shard.sizes = { ...shard.sizes, segmentCostBytesMax: 1 };
+  const update = (belowNumber = 0): number | undefined =>
+    shard.build({ is: "update", belowNumber })();
+  const belowNumber = update(Infinity);
+  shard.build({ is: "cleanup", belowNumber: Infinity, shareMax: 0 })();
+  expect(update(belowNumber)).toBeDefined();
 });

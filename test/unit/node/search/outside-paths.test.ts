@@ -1,9 +1,12 @@
 /** Searches in thousands of paths that the mapping has no space for. */
 import { expect, it } from "vitest";
 import type { JsonObject } from "../../../../src/common/base/canonical-json.js";
+import { emptyRules } from "../../../../src/node/search/fields/index-rules.js";
 import { defaultBlockSizes } from "../../../../src/node/search/limits.js";
+import { ParsedRules } from "../../../../src/node/server/sqlite/parsed-rules.js";
+import { preparerFor } from "../../../../src/node/server/sqlite/prepare.js";
 import type { LocalShard } from "../../../support/node/local-shard.js";
-import { openShard } from "./opened-shard.js";
+import { declaring, openShard } from "./opened-shard.js";
 
 const keysCount = 3000;
 
@@ -69,3 +72,16 @@ it("a search in all fields of a full mapping can have several words", () => {
   shard.write("0", Object.fromEntries(Array.from({ length: 600 }, (_, at) => [`k${at}`, "red"])));
   expect(shard.find({ query_string: { query: "one two three red" } })).toBe("0");
 });
+
+it.each(['{"x":N}', '{"y":{"z":N}}', '{"y.z":[1,N]}', '{"y":[{"z":1},{"z":N}]}'])(
+  "a full mapping rejects an infinite number in %s",
+  (text) => {
+    const settings = { "index.mapping.total_fields.limit": "1" };
+    const rules = new ParsedRules({ ...emptyRules, ...declaring({ type: "long" }), settings });
+    const source = Buffer.from(`{"first":1,${text.slice(1).replace("N", "1e999")}`);
+    expect(preparerFor(rules)({ id: "1", source, mergeInto: undefined })).toMatchObject({
+      kind: "invalid",
+      reason: expect.stringContaining("1e999") as unknown,
+    });
+  },
+);

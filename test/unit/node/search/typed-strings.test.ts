@@ -50,6 +50,14 @@ describe.each([
     expect(shardWith(time, "worker-43 got 404", [time, "line 43"]).find(query)).toBe(ids);
   });
 
+  describe.each(["12e4567", "1e999", "9".repeat(250) + "e99"])("with the misfit %s", (text) => {
+    it.each([[[1]], [[1, "2"]], [[1, "2.5"]]])("finds it after %j", (earlier) => {
+      const shard = shardWith(...earlier, text);
+      for (const query of [{ term: { a: text } }, { match: { a: text } }, everywhere(text)])
+        expect(shard.find(query), JSON.stringify(query)).toBe(String(earlier.length));
+    });
+  });
+
   it("finds a misfit beside a date that `.keyword` omits", () => {
     const shard = shardWith(time, [time, `2031-43 ${"word ".repeat(60)}`], time);
     expect(shard.find(everywhere("43"))).toBe("1");
@@ -61,3 +69,14 @@ it("a search in all fields reads the type search_as_you_type", () => {
   expect(shard.find(everywhere("chair"))).toBe("0");
   expect(shard.find({ match: { "a._2gram": "a chair" } })).toContain("[search_as_you_type]");
 });
+
+it.each([[["a^3", "*^2"]], [["*^2", "a^3"]], [["a*^3", "*^2"]]])(
+  "a field counts once if %j selects it twice",
+  (fields) => {
+    const shard = withValues(openShard(), [7, "timeout"]);
+    const result = shard.search({
+      query: { multi_match: { query: 7, type: "most_fields", fields } },
+    });
+    expect(result).toMatchObject({ hits: [{ id: "0", score: 6 }] });
+  },
+);

@@ -83,3 +83,9 @@ it.each([
   await setImmediate();
   expect(copies.map((copy) => copy.blocks)).toEqual(Array(length).fill(blocks));
 });
+
+it("a closed copy starts no rebuild for an expunge", async () => {
+  const { maintenance } = new Copy();
+  maintenance.close();
+  await expect(maintenance.expunge()).rejects.toThrow("the copy was closed");
+});

@@ -38,13 +38,15 @@ const textOf = ({ some, pick, below }: Dice, max: number): string =>
   some(1, max, () => (below(5) === 0 ? `w${below(200)}` : pick(words))).join(" ");
 const numberOf = ({ pick, below }: Dice): number =>
   pick([below(5), below(5) - 4, below(5) + 0.5, below(300) - 50]);
+/** Some strings have the form of a number, but no type can hold their value. */
+const digitsOf = (number: number): string => (number === 3.5 ? "12e4567" : String(number));
 const timeOf = (second: number): string => new Date(1.7e12 + 1000 * second).toISOString();
 
 function scalarOf(dice: Dice): Plain {
   return dice.pick([
     numberOf(dice),
     numberOf(dice),
-    String(numberOf(dice)),
+    digitsOf(numberOf(dice)),
     textOf(dice, 1),
     textOf(dice, 3),
     dice.below(2) === 0,

@@ -32,7 +32,8 @@ const rows: readonly (readonly [name: string, file: string, find: string, replac
   ],
   ["uses-stale-paths", "blocks/stored-columns", "shape === wrongShape", "false"],
   ["finds-the-words-of-digits", "blocks/string-subsets", '!has("digits")', "true"],
-  ["loses-misfits-beside-digits", "blocks/string-subsets", 'has("string") ?', "false ?"],
+  ["loses-misfits-beside-digits", "blocks/string-subsets", 'shape !== "string"', "true"],
+  ["takes-all-digits-for-numbers", "blocks/string-subsets", "values.every(fits)", "true"],
   [
     "reads-unmapped-digits-as-text",
     "matching/outside-plan",
