@@ -1,5 +1,5 @@
 /** A connection to the database of one copy, with a cache of prepared statements. */
-import { existsSync } from "node:fs";
+import { existsSync, rmSync, statSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { crc32 } from "node:zlib";
@@ -49,8 +49,15 @@ function openDatabase(path: string): DatabaseSync {
     // The caller gets the same error again, and classifies it.
     if (sqliteCodeOf(error) !== sqliteCodes.inputOutput) return database;
     database.close();
+    removeUnusableIndex(`${path}-shm`);
     return new DatabaseSync(`${pathToFileURL(path).href}?vfs=unix-excl`, options);
   }
+}
+
+/** SQLite maps this file in regions of 32 KiB, so no connection uses a smaller one. */
+function removeUnusableIndex(path: string): void {
+  const { size = Infinity } = statSync(path, { throwIfNoEntry: false }) ?? {};
+  if (size < 32 * 1024) rmSync(path, { force: true });
 }
 
 export class Connection {

@@ -70,7 +70,14 @@ export function differencesOf(
   const count = Math.max(exchanges.length, expected.length);
   return Array.from({ length: count }, (_, at) => {
     const { request = "no request", response } = exchanges[at] ?? {};
-    if (response === expected[at]) return [];
+    if (response === expected[at] || isRejectedInstead(response, expected[at])) return [];
     return [`${at + 1}: ${request}\n  OpenSearch: ${expected[at]}\n  ours:       ${response}`];
   }).flat();
+}
+
+/** An intended difference: an empty index does not turn a rejected search into one without hits. */
+function isRejectedInstead(response: string | undefined, expected = ""): boolean {
+  const [, type] = /^200 \{_shards:\{[^}]*failures:"(\w+)".*"eq",value:0\}/.exec(expected) ?? [];
+  const rejection = `400 {error:"search_phase_execution_exception ${type}",status:400}`;
+  return type !== undefined && response === rejection;
 }
