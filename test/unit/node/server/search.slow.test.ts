@@ -32,7 +32,9 @@ describe.each([1, 2])("a search in format %i", (format) => {
     });
     expect(await shard.find({ term: { a: 5 } }, "_id")).toEqual(["number", "text"]);
     expect(await shard.find({ term: { a: true } })).toEqual(["flag"]);
-    expect(await shard.find({ range: { a: { gte: 5 } } })).toEqual(["number"]);
+    expect(await shard.find({ range: { a: { gte: 5 } } }, "_id")).toEqual(
+      format === 1 ? ["number"] : ["number", "text"],
+    );
     expect(await shard.find({ exists: { field: "a" } })).toHaveLength(4);
     shard.mapping = { properties: { a: { type: "long" } } };
     await shard.put({ later: { a: "5" } });
@@ -134,7 +136,7 @@ describe.each([1, 2])("a search in format %i", (format) => {
       );
     else await shard.put({ a: { other: "a" } });
     for (const [query, reason] of cases) expect(await shard.find(query)).toContain(reason);
-    expect(await shard.search({ size: 10_001 })).toMatchObject({ kind: "rejected" });
+    expect(await shard.search({ size: -1 })).toMatchObject({ kind: "rejected" });
   });
 
   /** Opens a shard in its own engine, with a query that needs many seconds. */

@@ -51,6 +51,13 @@ function requireMarksAndRecentRows(path: string): void {
   expect(root.recentEnd).toBeGreaterThan(root.recentStart);
 }
 
+/** Rebuilds leave their old bytes in the file, and no read can notice a flip in those. */
+function removeUnusedBytes(path: string): void {
+  const { database } = new Connection(path);
+  database.exec("VACUUM");
+  database.close();
+}
+
 export async function storedDocuments({ store }: TestShard): Promise<StoredDocument[]> {
   const documents: StoredDocument[] = [];
   for (let cursor: string | undefined = ""; cursor !== undefined;) {
@@ -82,6 +89,7 @@ export function describeBitFlips(flipsCount?: number): void {
       async (scenario) => {
         const { format, moreIds, count, reportedShare } = scenario;
         const { folder, path } = await filledStore(sealing, format, moreIds);
+        if (format > 1) removeUnusedBytes(path);
         const intact = readFileSync(path);
         const contents = async (results: string[]): Promise<void> => {
           const shard = await TestShard.open(engine, folder);
