@@ -14,6 +14,8 @@ export const taskPollMs = 200;
 export const defaultTaskWaitMs = 30_000;
 
 export const defaultBatchDocumentsCount = 1000;
+/** Number of writes of a batch that occupy the threads of a node at once. */
+export const partDocumentsCountMax = 250;
 /** Size of the sources that a batch reads from one shard. The largest document must fit. */
 export const shardPageBytesMax: number = 2 * sourceBytesMax;
 /** Time in which a batch must be written, unless the request has `scroll`. */

@@ -20,7 +20,12 @@ import { applyWrites, type Write, type WriteDeps } from "../requests/writes.js";
 import { Scroll } from "../scrolls/scroll.js";
 import { type ChangeCounts, type ChangeFailure, ChangeProgress } from "./change-progress.js";
 import { type Effect, writesOf } from "./change-writes.js";
-import { firstRetryPauseMs, retriesCountMax, shardPageBytesMax } from "./limits.js";
+import {
+  firstRetryPauseMs,
+  partDocumentsCountMax,
+  retriesCountMax,
+  shardPageBytesMax,
+} from "./limits.js";
 
 export interface ChangeDeps extends WriteDeps {
   readonly clock: Clock;
@@ -162,10 +167,8 @@ export class QueryChange {
       // A conflict does not count for `max_docs`, so a page can need several batches.
       while (writes.length > 0 && this.#continues(signal)) {
         this.#progress.counts.batches += 1;
-        await this.#write(
-          writes.splice(0, documentsCountMax - this.#progress.changedCount),
-          signal,
-        );
+        const batch = writes.splice(0, documentsCountMax - this.#progress.changedCount);
+        await this.#writeInParts(batch, signal);
       }
       return hits.length > 0;
     } finally {
@@ -206,6 +209,13 @@ export class QueryChange {
     this.#progress.counts.total = Math.min(total, documentsCountMax);
     this.#isStarted = true;
     onStarted?.();
+  }
+
+  /** Other requests run between the parts. After an overload or an outage, the rest is omitted. */
+  async #writeInParts(batch: Write[], signal: AbortSignal): Promise<void> {
+    const { failures } = this.#progress;
+    while (batch.length > 0 && failures.every(({ status }) => status < 429))
+      await this.#write(batch.splice(0, partDocumentsCountMax), signal);
   }
 
   /** Repeats the writes that an overloaded node has rejected, and so has not applied. */

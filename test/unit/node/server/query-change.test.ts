@@ -19,9 +19,6 @@ import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const overload: Failure = { result: "unavailable", reason: "busy", isOverloaded: true };
 const deleted: Outcome = { result: "deleted", sequence: 9, term: 1, version: 2 };
-const documents = ["a", "b", "c"].map((id, sequence) => {
-  return { id, sequence, term: 1, version: 1, body: Buffer.from("{}") };
-});
 const index: IndexView = {
   ...{ name: "books", uuid: "old", state: "open", version: 0, declaredVersion: 0 },
   ...{ format: 2, createdFormat: 2, shardsCount: 1, replicasCount: 0 },
@@ -37,8 +34,15 @@ interface Faults {
   readonly aborter: AbortController;
 }
 
-/** Deletes one document per second. Checks that no memory and no point remains. */
-async function deleteAll(afterFirstBatch?: (faults: Faults) => unknown): Promise<ChangeResponse> {
+/** Deletes one batch per second. Checks that no memory and no point remains. */
+async function deleteAll(
+  afterFirstBatch?: (faults: Faults) => unknown,
+  size = 1,
+  writeSizes: number[] = [],
+): Promise<ChangeResponse> {
+  const documents = Array.from({ length: 3 * size }, (_, sequence) => {
+    return { id: String(sequence), sequence, term: 1, version: 1, body: Buffer.from("{}") };
+  });
   const clock = new VirtualClock();
   const indices = new Map([[index.name, index]]);
   const faults: Faults = { searches: [], writes: [], indices, aborter: new AbortController() };
@@ -49,7 +53,10 @@ async function deleteAll(afterFirstBatch?: (faults: Faults) => unknown): Promise
       const bytes = await points.run(command as PointCommand, payload);
       return faults.searches.shift() ?? { result: "found", bytes };
     },
-    write: () => Promise.resolve([faults.writes.shift() ?? deleted]),
+    write: (_, { length }) => {
+      writeSizes.push(length);
+      return Promise.resolve(Array.from({ length }, () => faults.writes.shift() ?? deleted));
+    },
   };
   const view: Partial<ChangeDeps["view"]> = { indices, activeNodeIds: () => [] };
   const barrier: Partial<ChangeDeps["barrier"]> = { untilCurrent: () => Promise.resolve(true) };
@@ -58,10 +65,10 @@ async function deleteAll(afterFirstBatch?: (faults: Faults) => unknown): Promise
   const response = new QueryChange(deps, {
     effect: { kind: "delete" },
     indices: [{ index, filter: noFilter }],
-    search: { sort: [], size: 1 },
+    search: { sort: [], size },
     skipsConflicts: true,
     documentsCountMax: Infinity,
-    documentsPerSec: 1,
+    documentsPerSec: size,
     keepAliveMs: 300_000,
     owner: "ann",
     heldBytes: 100,
@@ -76,6 +83,14 @@ async function deleteAll(afterFirstBatch?: (faults: Faults) => unknown): Promise
 describe("a change by query", () => {
   it("pauses after each batch", async () => {
     expect(await deleteAll()).toMatchObject({ deleted: 3, took: 3000, throttled_millis: 3000 });
+  });
+
+  it("writes a large batch in parts, and omits the rest after an outage", async () => {
+    const sizes: number[] = [];
+    const fail = ({ writes }: Faults): number => writes.push({ result: "unknown", reason: "" });
+    const response = await deleteAll(fail, 600, sizes);
+    expect(sizes).toEqual([250, 250, 100, 250]);
+    expect(response).toMatchObject({ batches: 2, deleted: 849, failures: [{ status: 503 }] });
   });
 
   it("repeats the pages and writes that an overloaded node rejects", async () => {
