@@ -22,8 +22,8 @@ const defaultFormat = "uuuu.MM.dd";
 const anyOffset = offset(/Z|([-+]\d\d(?::?\d\d){0,2})/y);
 
 /**
- * Resolves the names in a list that have the form `<...>` or `-<...>`. OpenSearch leaves an
- * exclusion unresolved, so that a request can delete the index that it excludes.
+ * Resolves the names in a list that have the form `<...>`. As in OpenSearch, exclusions cannot
+ * contain date math.
  *
  * @throws RestError `parse_exception`, or MasterError for an invalid format or time zone
  */
@@ -31,7 +31,7 @@ export function resolveNames(expression: string, nowMs: number): string {
   if (!expression.includes("<")) return expression;
   let length = 0;
   const names = expression.split(",").map((name) => {
-    const [, sign = "", template] = /^(-?)<(.*)>$/.exec(name) ?? [];
+    const [, template] = /^<(.*)>$/.exec(name) ?? [];
     if (template === undefined) return name;
     if (template === "") throw parseError("[<>] contains no name; write <logs-{now/d}>");
     length += name.length;
@@ -39,7 +39,7 @@ export function resolveNames(expression: string, nowMs: number): string {
       const max = String(dateMathLengthMax);
       throw parseError(`the date math is too long; use at most ${max} characters`);
     }
-    return sign + resolveTemplate(template, nowMs);
+    return resolveTemplate(template, nowMs);
   });
   return names.join(",");
 }

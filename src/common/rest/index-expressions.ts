@@ -164,7 +164,7 @@ function* applyParts(
     if (name === "" && (isExcluded || rules.expands)) throw noSuchIndex(part);
     if (rules.expands && part.startsWith("_")) throw startsWithUnderscore(part);
     const matches = yield* matchesOfPart(name, rules);
-    if (isExcluded) selection.remove(matches ?? []);
+    if (isExcluded) selection.remove(excludedMatchesOf(name, matches));
     else if (matches === undefined) missing.push(name);
     else selection.add(matches);
     // Before a pattern, an exclusion is a missing name. `ignore_unavailable` must not skip it.
@@ -172,6 +172,14 @@ function* applyParts(
     yield;
   }
   return missing;
+}
+
+/** As in OpenSearch, an exclusion cannot have date math. To skip it would select its indices. */
+function excludedMatchesOf(name: string, matches: Match[] | undefined): Match[] {
+  if (!/^<.*>$/.test(name)) return matches ?? [];
+  const { statusCode, type, message, details } = noSuchIndex(name);
+  const text = `${message}: an exclusion cannot contain date math; write the name of the index`;
+  throw new RestError(statusCode, type, text, details);
 }
 
 function isPattern(name: string, { expands }: SelectionRules): boolean {

@@ -62,9 +62,9 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
     "a,logs-2026.12.22,logs-2026.12.21",
   ],
   [
-    "is also resolved in an exclusion, which OpenSearch leaves unresolved",
+    "is not resolved in a name that is excluded with a leading '-'",
     "*,-<logs-{now/d}>",
-    "*,-logs-2026.12.22",
+    "*,-<logs-{now/d}>",
   ],
 ];
 
