@@ -142,7 +142,7 @@ export function rebuild(view: ShardView, task: Task, mapping: Mapping, sizes: Bl
   return { root, start: task.start, end: rest?.at ?? task.end, segment, recentStart, changes };
 }
 
-/** The marks can also come from rows that stay recent. Those then mark the same slots again. */
+/** The marks can also come from rows that stay recent. Such rows mark the same slots again. */
 function seal(view: ShardView, mapping: Mapping, sizes: BlockSizes): Rebuilt {
   const { root, sealed, layout } = view;
   const { segment, rest } = buildSegment(view.recent.keptPages(), mapping, sizes);

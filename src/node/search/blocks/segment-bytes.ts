@@ -13,7 +13,7 @@ interface Derivation {
   readonly steps: Steps<unknown>;
 }
 
-/** Those of this thread whose search has ended early, the oldest first. */
+/** This thread's derivations whose search has ended early, the oldest first. */
 let paused: Derivation[] = [];
 const pausedCountMax = 8;
 
