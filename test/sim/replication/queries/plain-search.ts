@@ -5,9 +5,11 @@ import { jsonSourceOf, titleWords } from "../../../support/node-library/memory-s
 import { diceOf } from "../../../support/node/dice.js";
 import { aggregationOf } from "../../../unit/node/search/aggregations/plain-aggregations.js";
 import { randomQuery } from "../../../unit/node/search/model/inputs.js";
-import { testOf } from "../../../unit/node/search/model/plain-scan.js";
+import { type PlainDocument, testOf } from "../../../unit/node/search/model/plain-scan.js";
 import { valuesOf, withTypedDigits } from "../../../unit/node/search/model/plain-values.js";
 import { documentIds } from "../clients.js";
+
+type Document = PlainDocument & { readonly json: ReturnType<typeof jsonSourceOf> };
 
 interface PlainSearch {
   /** Depends only on the seed. */
@@ -20,16 +22,11 @@ export function nameOf(seed: number): string {
   return `search-${seed}-all`;
 }
 
-export function plainSearchOf(seed: number, state: CopyState = []): PlainSearch {
+export function plainSearchOf(seed: number, shards: readonly CopyState[] = []): PlainSearch {
   const dice = diceOf(seed);
-  const all = state
-    .filter(({ source }) => source !== undefined)
-    .map((hit) => ({ ...hit, json: jsonSourceOf(hit) }))
-    .sort((one, other) => one.json.id - other.json.id);
+  const all = shards.flatMap(documentsOf).sort((one, other) => one.json.id - other.json.id);
   const filter = randomQuery(dice, 0, () => dice.pick(documentIds));
-  const test = testOf({}, filter);
-  const documents = all.map((one) => ({ ...one, values: valuesOf({}, one.json) }));
-  const matches = withTypedDigits({}, documents).filter(test);
+  const matches = all.filter(testOf({}, filter));
   const sources = all.map(({ json }) => json);
   const aggregation = aggregationOf(dice, sources);
   const [word, from, size] = [dice.pick(titleWords), dice.below(2), dice.pick([0, 3, 100])];
@@ -55,6 +52,16 @@ export function plainSearchOf(seed: number, state: CopyState = []): PlainSearch 
       },
     },
   };
+}
+
+/** Each shard chooses the type of an unmapped path from its own documents. */
+function documentsOf(state: CopyState): Document[] {
+  const present = state.filter(({ source }) => source !== undefined);
+  const documents = present.map((hit) => {
+    const json = jsonSourceOf(hit);
+    return { ...hit, json, values: valuesOf({}, json) };
+  });
+  return withTypedDigits({}, documents);
 }
 
 /** True if the values are equal, except for further members in the found objects. */

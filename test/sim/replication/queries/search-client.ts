@@ -103,15 +103,15 @@ export class SearchClient {
       return undefined;
     }
     const failed = response._shards?.failures?.map(({ shard }) => shard) ?? [];
-    const state = index.shards.flatMap(({ number }) =>
+    const states = index.shards.map(({ number }) =>
       failed.includes(number) ? [] : this.#stateOf(seed, number),
     );
     const total = index.shards.length;
     const _shards = { total, successful: total - failed.length, failed: failed.length };
-    const plain = plainSearchOf(seed, state);
+    const plain = plainSearchOf(seed, states);
     const text = (): string => JSON.stringify({ plain, found: response });
     findings.expect(isMatch(response, { ...plain.response, _shards }), "plain scan", text);
-    if (failed.length === 0) return state;
+    if (failed.length === 0) return states.flat();
     coverage.count("search: partial response");
     return undefined;
   }
