@@ -124,8 +124,9 @@
 #raft.heartbeat_interval: 100ms
 
 # Time without a heartbeat after which a follower starts an election. The wait is random, up to
-# twice this time. Unless you set it, followers wait less while heartbeats are regular. This setting
-# must be at least 3 heartbeat intervals.
+# twice this time. Unless you set it, followers wait less while heartbeats are regular, and
+# elections get more time on slow disks and links. This setting must be at least 3 heartbeat
+# intervals.
 #raft.election_timeout: 1s
 
 # Maximum number of log entries in a message to a follower.

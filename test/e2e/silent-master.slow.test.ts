@@ -37,6 +37,28 @@ it("a data node and the CLI continue with another master", { timeout: 180_000 },
   await eventually("the CLI prints new events", () => events.includes("films") || undefined);
 });
 
+it.each([
+  ["leader", 0],
+  ["follower", 1],
+])("a forwarded change does not wait for a frozen %s", { timeout: 180_000 }, async (_, leader) => {
+  const cluster = await ProcessCluster.start(3, 0, { adaptsElectionTimeout: true });
+  onTestFinished(() => cluster.close());
+  const transfer = ["member", "transfer", cluster.config(leader).nodeId];
+  await promisify(execFile)(adminProgram, [...transfer, "--endpoint", cluster.grpcAddress(1)]);
+  const node = await cluster.launch("n1");
+  await cluster.untilNodesReported(1);
+  await cluster.createIndex("books", { settings: { number_of_replicas: 0 } });
+  const others = [cluster.master(1), cluster.master(2)];
+  for (const master of others) master.signal("SIGSTOP");
+  const path = "/books/_settings?cluster_manager_timeout=1h";
+  const changing = send(node, `PUT ${path}`, { "index.max_result_window": 5000 });
+  await sleep(200);
+  cluster.master(0).signal("SIGSTOP");
+  for (const master of others) master.signal("SIGCONT");
+  // The regular checks of the master would need 12 s.
+  expect(await Promise.race([changing, sleep(10_000, "still waiting")])).not.toBe("still waiting");
+});
+
 // The node makes several calls for one request, and its master can freeze before each of them.
 it.each([1, 2])(
   "a deleted index does not return when a master thaws that froze after %i responses",

@@ -6,6 +6,7 @@ import type { Random } from "../../src/common/base/random.js";
 import type { SnapshotPolicy } from "../../src/master/cluster/raft-backend/member-options.js";
 import { faultKinds, type FaultKind } from "./fault-kinds.js";
 import { between, chance, pick, streamOf, wholeBetween } from "./seeded.js";
+import type { NodeHost } from "./library-host.js";
 
 /** Automatic replacement of lost masters. */
 export interface ReplacementConfig {
@@ -28,12 +29,16 @@ export interface SwarmConfig {
   readonly goNodesCount: number;
   /** True if the other data nodes run the devnode instead of the library. Absent: by the seed. */
   readonly usesDevnode?: boolean;
+  /** Replaces the code of those nodes. */
+  readonly hostNode?: NodeHost;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
   /** True if all masters adapt their election timeout, and false if none does. Absent: most. */
   readonly adaptsElectionTimeout?: boolean;
   readonly appendEntriesCountMax: number;
   readonly walSegmentBytes: number;
+  /** Bytes that one sync can store. Absent: few. */
+  readonly walMergedBytesMax?: number;
   readonly snapshot: SnapshotPolicy;
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;

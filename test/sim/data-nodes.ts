@@ -15,6 +15,8 @@ import { type CallObserver, ReferenceDataNode } from "./reference-nodes.js";
 import type { Routes } from "./routes.js";
 import type { Coverage, Findings } from "./violation.js";
 import type { World } from "./world.js";
+import { type NodeHost, hostLibraryNode } from "./library-host.js";
+import { hostDevnode } from "./devnode-host.js";
 
 /** Place of the first data node. The places of masters start at 0. */
 export const firstNodePlace = 100;
@@ -34,15 +36,15 @@ export interface DataNodesDeps {
   readonly coverage: Coverage;
   readonly masters: () => readonly MasterPlace[];
   readonly masterAddresses: readonly string[];
-  readonly usesDevnode: boolean;
+  readonly hostNode: NodeHost;
 }
 
 /**
  * One of six runs has the devnode instead of the library. These include all runs that start with an
  * old feature version, which admits no node with a storage engine.
  */
-export function usesDevnode(seed: number): boolean {
-  return seed % 6 === 0;
+export function hostOf(seed: number, usesDevnode: boolean = seed % 6 === 0): NodeHost {
+  return usesDevnode ? hostDevnode : hostLibraryNode;
 }
 
 export class DataNodes {

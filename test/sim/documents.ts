@@ -1,13 +1,14 @@
 /**
  * Clients that write documents through the primaries of the committed state. A copy that becomes
  * active or primary must hold every document that was acknowledged before, and so must all active
- * copies at the end.
+ * copies at the end. No document may be acknowledged while an in-sync copy is down.
  */
 import {
   isActive,
   primaryOf,
   type IndexRecord,
   type ShardCopy,
+  type ShardRecord,
 } from "../../src/common/model/model.js";
 import type { PutDocumentRequest } from "../../src/common/generated/quidditch/devnode/PutDocumentRequest.js";
 import { limitedCall } from "../support/limited-call.js";
@@ -91,6 +92,18 @@ export class Documents {
     });
   }
 
+  /** Writes through the primary of the committed state. */
+  write(index: IndexRecord, shard: ShardRecord, id: string, onAcknowledged: () => void): void {
+    this.#put(placeOf(index, shard.number), primaryOf(shard)?.nodeId ?? "", id).then(
+      (isAcknowledged) => {
+        if (isAcknowledged) onAcknowledged();
+      },
+      (thrown: unknown) => {
+        this.#deps.findings.add("client died", String(thrown));
+      },
+    );
+  }
+
   /** Checks that each active copy of an existing shard has all acknowledged documents. */
   finish(): void {
     for (const index of this.#deps.reference.state.indices.values()) {
@@ -113,6 +126,7 @@ export class Documents {
       body: Buffer.from(id),
     };
     this.#openCount += 1;
+    const checkStopped = this.#watchStoppedCopies(place);
     const limits = { deadlineMs, signal: new AbortController().signal };
     try {
       await limitedCall(this.#loop.clock, limits, (signal) => {
@@ -121,6 +135,7 @@ export class Documents {
       });
       coverage.count("document acknowledged");
       this.#idsOf(place).push(id);
+      checkStopped();
       return true;
     } catch {
       coverage.count("document not acknowledged");
@@ -128,6 +143,29 @@ export class Documents {
     } finally {
       this.#openCount -= 1;
     }
+  }
+
+  /** Returns a check that no copy is in-sync whose node has been down since this call. */
+  #watchStoppedCopies({ indexName, indexUuid, shard }: ShardPlace): () => void {
+    const { reference, nodes, findings } = this.#deps;
+    const recordNow = (): ShardRecord | undefined => {
+      const index = reference.state.indices.get(indexName);
+      return index?.uuid === indexUuid ? index.shards[shard] : undefined;
+    };
+    const stopped = (recordNow()?.copies ?? []).flatMap(({ nodeId, allocationId }) => {
+      const machine = nodes.node(nodeId);
+      if (machine === undefined || machine.node.isUp || machine.node.isStarting) return [];
+      return { machine, allocationId, startsCount: machine.startsCount };
+    });
+    return () => {
+      for (const { machine, allocationId, startsCount } of stopped) {
+        const isWrong =
+          machine.startsCount === startsCount && recordNow()?.inSync.includes(allocationId);
+        findings.expect(isWrong !== true, "in-sync", () => {
+          return `${indexName}/${shard} acknowledges a write without ${machine.nodeId}`;
+        });
+      }
+    };
   }
 
   #checkChange({ index, before, after }: ShardChange): void {

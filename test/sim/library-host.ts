@@ -29,6 +29,8 @@ export interface HostedNode {
   readonly prepare: (copies: readonly LeftCopy[]) => Promise<void>;
 }
 
+export type NodeHost = (deps: HostDeps) => HostedNode;
+
 const diskMsMax = 4;
 
 export function hostLibraryNode({ number, masters, clock, random, network }: HostDeps): HostedNode {

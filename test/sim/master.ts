@@ -21,7 +21,7 @@ import { RaftMember } from "../../src/master/cluster/raft-backend/raft-member.js
 import {
   WalWatchdog,
   type WatchedMember,
-} from "../../src/master/cluster/raft-backend/replica/disk-watch.js";
+} from "../../src/master/cluster/raft-backend/replica/wal-watchdog.js";
 import { noMember, type MemberId } from "../../src/master/raft/types.js";
 import type { Disk } from "../../src/master/storage/disk.js";
 import { failureOf } from "../../src/common/host/exit.js";
@@ -79,6 +79,7 @@ export interface MasterDeps {
   readonly coverage: Coverage;
   readonly dialDataNode: (place: number, loop: EventLoop, address: string) => DataNodeClient;
   readonly routes: Routes;
+  readonly walMergedBytesMax?: number | undefined;
   readonly wasRemoved: (memberId: MemberId) => boolean;
   /** Called when a process at this place runs a callback. */
   readonly onTouched: (place: number) => void;
@@ -502,8 +503,9 @@ export class SimMaster {
   #countedHandOvers(member: RaftMember): WatchedMember {
     return {
       status: () => member.status(),
-      handOver: async (waitMs) => {
-        await member.handOver(waitMs);
+      replication: () => member.replication(),
+      handOver: async (waitMs, candidates) => {
+        await member.handOver(waitMs, candidates);
         if (member.status()?.role !== "leader") this.#deps.coverage.count("slow disk hand-over");
       },
     };
@@ -538,7 +540,7 @@ export class SimMaster {
           });
         },
         monotonicMs: () => process.loop.clock.monotonicMs(),
-        mergedBytesMax: walMergedBytesMax,
+        mergedBytesMax: this.#deps.walMergedBytesMax ?? walMergedBytesMax,
       });
       const { finding } = opened.recovered;
       if (finding.kind === "torn") this.#deps.coverage.count("torn tail cut");

@@ -58,3 +58,17 @@ export interface SimMode {
   /** Minimum number of seeds in a large batch. The rarest event occurs in one seed of fifty. */
   readonly largeSeedsCount: number;
 }
+
+/** Returns the outcome of a run that continues in a new cluster. */
+export function joined(first: Outcome, second: Outcome, purpose: string): Outcome {
+  const counts = new Map(first.counts);
+  for (const [name, count] of second.counts) counts.set(name, count + (counts.get(name) ?? 0));
+  return {
+    violation: second.violation,
+    traceHash: first.traceHash.slice(0, 8) + second.traceHash.slice(8),
+    simulatedMs: first.simulatedMs + second.simulatedMs,
+    eventsCount: first.eventsCount + second.eventsCount,
+    counts,
+    timeline: [...first.timeline, `0.000 a new cluster starts for ${purpose}`, ...second.timeline],
+  };
+}

@@ -1,7 +1,6 @@
 /** The modes of the simulator by name. */
 import { chartMode } from "./chart/releases.js";
-import { drawConfig } from "./config.js";
-import { requiredOfLostMasters, requiredOfRaft } from "./coverage.js";
+import { requiredOfLostMasters } from "./coverage.js";
 import { drawKubernetesConfig } from "./kubernetes/config.js";
 import { requiredOfKubernetes } from "./kubernetes/coverage.js";
 import { simulateKubernetes } from "./kubernetes/simulation.js";
@@ -14,20 +13,12 @@ import { modeOf } from "./site/simulation.js";
 import { systemMode } from "./system/simulation.js";
 import { documentsMode } from "./replication/simulation.js";
 import { snapshotsMode } from "./snapshots/simulation.js";
-import { drawPlan, drawRaftPlan } from "./plan.js";
-import { simulate, simulateLosses } from "./simulation.js";
+import { drawPlan } from "./plan.js";
+import { simulateLosses } from "./simulation.js";
+import { raftMode } from "./bad-days/bad-days.js";
 
 export const modes: Readonly<Record<ModeName, SimMode>> = {
-  raft: {
-    name: "raft",
-    simulate,
-    required: requiredOfRaft,
-    largeSeedsCount: 400,
-    draw: (seed) => {
-      const config = drawConfig(seed);
-      return { config, plan: drawRaftPlan(seed, config) };
-    },
-  },
+  raft: raftMode,
   "lost-masters": {
     name: "lost-masters",
     simulate: simulateLosses,

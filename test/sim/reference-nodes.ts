@@ -6,12 +6,11 @@
 import type { Random } from "../../src/common/base/random.js";
 import type { CreateShardRequest } from "../../src/common/generated/quidditch/data/CreateShardRequest.js";
 import type { SimulatedNode } from "../support/devnode/simulated-node.js";
-import { hostDevnode } from "./devnode-host.js";
 import { EventLoop, type ClockFaults } from "./event-loop.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import type { Routes } from "./routes.js";
 import type { LeftCopy } from "./left-copy.js";
-import { type HostedNode, hostLibraryNode } from "./library-host.js";
+import type { HostedNode, NodeHost } from "./library-host.js";
 import { exponential, streamOf } from "./seeded.js";
 import type { Coverage, Findings } from "./violation.js";
 import type { World } from "./world.js";
@@ -24,7 +23,7 @@ export interface ReferenceNodeDeps {
   readonly coverage: Coverage;
   /** host:port of the masters' API. */
   readonly masterAddresses: readonly string[];
-  readonly usesDevnode: boolean;
+  readonly hostNode: NodeHost;
 }
 
 /** Called when a node receives a call. Returns a listener for the response if the call succeeds. */
@@ -39,6 +38,7 @@ export class ReferenceDataNode {
   /** Mean delay of orders to create replicas. */
   replicaDelayMs = 0;
   observeCall: CallObserver | undefined;
+  startsCount = 0;
   readonly #coverage: Coverage;
   readonly #random: Random;
   readonly #loop: EventLoop;
@@ -49,7 +49,7 @@ export class ReferenceDataNode {
   #isPrepared = false;
 
   constructor(number: number, place: number, deps: ReferenceNodeDeps) {
-    const { world, seed, routes, findings, masterAddresses } = deps;
+    const { world, seed, routes, findings, masterAddresses, hostNode: host } = deps;
     this.nodeId = `n${String(number)}`;
     this.place = place;
     this.#findings = findings;
@@ -65,7 +65,6 @@ export class ReferenceDataNode {
         findings.add("data node died", String(thrown));
       },
     });
-    const host = deps.usesDevnode ? hostDevnode : hostLibraryNode;
     const { clock } = this.#loop;
     const network = routes.from(place, this.#loop);
     const { node, prepare } = host({ number, masters: masterAddresses, clock, random, network });
@@ -98,6 +97,7 @@ export class ReferenceDataNode {
   start(): void {
     this.#loop.resume();
     if (!this.#isPrepared || this.node.isUp || this.node.isStarting) return;
+    this.startsCount += 1;
     this.#watch(this.node.start());
   }
 

@@ -45,3 +45,8 @@ export function drawText(random: Random, length: number): string {
   for (let at = 0; at < length; at += 1) text += letters.charAt(random.below(64));
   return text;
 }
+
+export function shuffled<T>(random: Random, items: readonly T[]): T[] {
+  const rest = [...items];
+  return items.flatMap(() => rest.splice(random.below(rest.length), 1));
+}

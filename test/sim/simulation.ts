@@ -156,6 +156,8 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
       coverage: this.coverage,
       seed: this.seed,
       clients: this.clients,
+      nodes: this.nodes,
+      documents: this.documents,
       requests: this.calmRequests,
       leader: () => this.leader(),
       check: () => this.check(),
@@ -396,6 +398,7 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
     const deps = {
       ...this.masterDeps,
       checker: this.#raft,
+      walMergedBytesMax: this.config.walMergedBytesMax,
       wasRemoved: (memberId: number) => this.reference.wasRemoved(memberId),
     };
     return Array.from({ length: placesCountOf(this.config) }, (_, place) => {

@@ -8,7 +8,7 @@ import { CalmRequests } from "./calm-requests.js";
 import { ClientChecker } from "./client-checker.js";
 import { Clients, type ClientsDeps } from "./clients.js";
 import type { SwarmConfig } from "./config.js";
-import { DataNodes, usesDevnode } from "./data-nodes.js";
+import { DataNodes, hostOf } from "./data-nodes.js";
 import { Documents } from "./documents.js";
 import type { MasterDeps } from "./master.js";
 import type { Outcome } from "./mode.js";
@@ -31,7 +31,7 @@ const isolatedReadsCount = 12;
 
 type StormConfig = WorldConfig &
   ClientsDeps["config"] &
-  Pick<SwarmConfig, "stormMs" | "dataNodesCount" | "usesDevnode"> & {
+  Pick<SwarmConfig, "stormMs" | "dataNodesCount" | "usesDevnode" | "hostNode"> & {
     readonly goNodesCount?: number;
   };
 
@@ -77,7 +77,7 @@ export abstract class StormRun<
         ...shared,
         masters: () => masters,
         masterAddresses,
-        usesDevnode: config.usesDevnode ?? usesDevnode(seed),
+        hostNode: config.hostNode ?? hostOf(seed, config.usesDevnode),
       },
     );
     this.documents = new Documents(seed, world, { ...checked, nodes: this.nodes, routes });

@@ -11,7 +11,7 @@ import { exitCode, FatalError, refusedExit } from "../../common/base/errors.js";
 import { shellWord } from "../../common/base/text.js";
 import type { BackupHead } from "../../master/cluster/backup/backup-reader.js";
 import { isInterruptedRestore } from "../../master/storage/interrupted-restore.js";
-import { restoreInto } from "../../master/cluster/backup/restoration.js";
+import { restoreInto, stateOfBackup } from "../../master/cluster/backup/restoration.js";
 import { writeError } from "../../master/cluster/backup/backup-file.js";
 import type { OutgoingSecurity } from "../../common/net/protocol/security.js";
 import type { ListMembersResponse__Output } from "../../common/generated/quidditch/master/ListMembersResponse.js";
@@ -32,6 +32,7 @@ import { openLevel } from "../../common/host/level-key-value.js";
 import { localMasterConfig, localSockets } from "../../common/config/process.js";
 import { randomUUID } from "node:crypto";
 import { withFileErrors } from "./backup.js";
+import { holdLines } from "./held-deletions.js";
 
 export interface MasterOutcome {
   readonly endpoint: string;
@@ -105,6 +106,7 @@ export async function restoreBackup(
   requireEmpty(directory, deps);
   const head = await readVerifiedHead(file, disk);
   if (!command.isCopy) await requireNoLiveMaster(head, connection, deps);
+  const notes = command.isCopy ? [] : holdLines(await stateOfBackup(disk, file));
   const copyUuid = command.isCopy ? newClusterUuid() : undefined;
   const restorer = {
     memberId: newId(),
@@ -122,6 +124,7 @@ export async function restoreBackup(
     await lock.release();
   }
   report({ file, directory, head, copyUuid }, deps);
+  for (const line of notes) deps.terminal[deps.json ? "err" : "out"](line);
 }
 
 function createAndLock(

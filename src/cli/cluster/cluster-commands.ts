@@ -120,6 +120,19 @@ export const clusterCommands: readonly Command[] = [
   }),
   online({
     group: "cluster",
+    name: "confirm-deletions",
+    flags: ["yes"],
+    summary: "Let policies delete again after a restore of the masters",
+    details: [
+      "Masters that were restored, revived or rebuilt can have an old retention, so no policy",
+      "deletes anything for three days. 'status' lists what each one would delete. Correct the",
+      "policies first. A deleted snapshot is lost for good.",
+    ],
+    run: async (_options, context) =>
+      (await import("./held-deletions.js")).confirmDeletions(context),
+  }),
+  online({
+    group: "cluster",
     name: "rewrite",
     flags: ["accept-data-loss"],
     flagTexts: {

@@ -34,6 +34,7 @@ import { confirm, type RunContext } from "../context.js";
 import { lockStopped, newMemberId, noFilesHint, otherOwner } from "./data-directory.js";
 import type { Terminal } from "../output/terminal.js";
 import { openLevel } from "../../common/host/level-key-value.js";
+import { holdLines } from "./held-deletions.js";
 
 export interface ReviveDeps {
   readonly disk: Disk;
@@ -167,6 +168,7 @@ async function describe(
     ...(backendOf(recoverable.state.cluster) === "kubernetes" ? [movedText] : []),
     ...recoverableLines(recoverable),
     ...damageLines(verifyWal(disk, paths.wal, expectedOwner)),
+    ...holdLines(recoverable.state.cluster),
     "Stop all other members first: changes that they accept from now on will be lost.",
   ];
 }

@@ -17,6 +17,7 @@ import {
 } from "../context.js";
 import { adoptionTimeoutMs } from "../limits.js";
 import { orDash, renderTable, right } from "../output/table.js";
+import { holdText } from "../cluster/held-deletions.js";
 
 export interface Consent {
   readonly accept_data_loss: boolean;
@@ -60,7 +61,8 @@ const dryRunText = "Nothing was changed. To continue, repeat the command without
 
 const notRestoredText =
   "Only the lost masters had these, so create them again: templates, access tokens, cluster " +
-  "settings, and drains and exclusions of nodes.";
+  "settings, and drains and exclusions of nodes. Snapshots and rollovers stop until you have " +
+  "created their repositories and policies again. A new policy also applies to old snapshots.";
 
 export async function adoptAll(consent: Consent, given: CommandContext): Promise<void> {
   const timed = withDefaultTimeout(given, adoptionTimeoutMs);
@@ -133,7 +135,7 @@ function planLines(plan: Adoption): string[] {
     `${counted(nodeIds.length, "data node has", "data nodes have")} reported: ${nodeIds.join(", ")}`,
     ...(uuid === ""
       ? []
-      : [`These masters will take over their cluster, ${uuid}.`, notRestoredText]),
+      : [`These masters will take over their cluster, ${uuid}.`, notRestoredText, holdText]),
     ...section(
       "These indices will be adopted with their settings, mappings and aliases:",
       rows.length === 0 ? [] : renderTable(planColumns, rows),

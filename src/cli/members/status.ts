@@ -76,8 +76,6 @@ function toProblem({
 }
 
 async function detailsWithoutLeader({ client }: CommandContext): Promise<Details> {
-  // The first call learns the addresses of the other masters, so that the second reaches them too.
-  await client.discover(ownViewMs);
   const views = await client.discover(ownViewMs);
   const newest = [...views].sort((a, b) => b.epoch - a.epoch)[0];
   const responding = new Set(views.map((view) => view.seen_by));
@@ -256,6 +254,7 @@ async function readFindings(context: CommandContext): Promise<Report> {
   const { client, clock } = context;
   const endMs = clock.monotonicMs() + Math.min(callBudgetMs(context), leaderWaitMs);
   let last: Report | undefined;
+  let hasAskedAll = false;
   for (;;) {
     const reports = await client.readFromEach(
       "ListFindings",
@@ -269,8 +268,10 @@ async function readFindings(context: CommandContext): Promise<Report> {
     // The last call can have too little time for a response.
     if (report === undefined) return last ?? olderReleaseReport(context);
     last = report;
-    if (withLeader !== undefined || clock.monotonicMs() >= endMs) return report;
-    await pause(clock, retryMs);
+    if (withLeader !== undefined || (hasAskedAll && clock.monotonicMs() >= endMs)) return report;
+    // The masters that were asked can be cut off from a leader that the others follow.
+    await (hasAskedAll ? pause(clock, retryMs) : client.discover(ownViewMs));
+    hasAskedAll = true;
   }
 }
 

@@ -47,3 +47,7 @@ export function* sortSteps<T>(values: readonly T[], compare: (a: T, b: T) => num
   }
   return merged.concat(left.slice(leftAt), right.slice(rightAt));
 }
+
+export function sortedRecord<V>(entries: Iterable<readonly [string, V]>): Record<string, V> {
+  return Object.fromEntries([...entries].sort(([a], [b]) => compareStrings(a, b)));
+}

@@ -367,7 +367,8 @@ export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<
     help: "time without a heartbeat after which a follower starts an election",
     more:
       "The wait is random, up to twice this time. " +
-      "Unless you set it, followers wait less while heartbeats are regular. " +
+      "Unless you set it, followers wait less while heartbeats are regular, and elections get " +
+      "more time on slow disks and links. " +
       `This setting must be at least ${limits.electionHeartbeatsCountMin} heartbeat intervals.`,
   },
   appendEntriesCountMax: {

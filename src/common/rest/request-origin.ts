@@ -14,6 +14,8 @@ export const clientChainField = "quidditch-client-certificates";
 export const nodeClusterField = "quidditch-cluster";
 /** Header with the version of the cluster state that the forwarding data node has. */
 export const nodeVersionField = "quidditch-state-version";
+/** Header of a request with which a data node creates the missing index of a write. */
+export const forWriteField = "quidditch-for-write";
 /** Header of a response to that node, with a version of the cluster state that has the change. */
 export const changeVersionField = "quidditch-change-version";
 

@@ -97,6 +97,8 @@ export interface MemberStatus {
    * Undefined in Kubernetes mode, and before the member has joined.
    */
   readonly selfCheck: SelfCheckStats | undefined;
+  /** Time for which the log has waited for its disk, if that was long and is recent. */
+  readonly slowSyncMs?: number | undefined;
 }
 
 export interface RaftStatus extends MemberStatus {

@@ -83,6 +83,12 @@ export const latenessHalfLifePercent = 40;
 export const newLeaderGraceMs = 1500;
 /** A follower keeps the full election timeout for this time after it suspected a slow leader. */
 export const wrongSuspicionHoldMs = 600_000;
+/** After elections that have timed out, the next one gets up to this many election timeouts. */
+export const electionTimeoutsMax = 8;
+/** That factor is halved for each such time since the last election. */
+export const electionGrowthHalfLifeMs = 60_000;
+/** A slow election delays the leader's first check for a quorum by up to this many timeouts. */
+export const firstQuorumCheckTimeoutsMax = 2;
 export const bootstrapProbeIntervalMs = 250;
 export const bootstrapReminderMs = 30_000;
 export const bootstrapProbeTimeoutMs = 1000;
@@ -100,6 +106,18 @@ export const stepDownCheckMs = 20;
 export const syncSlowMs: number = 1000;
 /** A log sync that takes longer ends the process. */
 export const syncStalledMs: number = 10_000;
+/** `status` names a disk for this time after its last slow sync. */
+export const slowSyncShownMs = 120_000;
+/**
+ * A leader with a slow disk hands over to a member that stores entries this many times as fast. An
+ * entry can wait for two syncs, so equal disks seem to differ by a factor of up to two.
+ */
+export const fasterDiskTimesMin: number = 3;
+/**
+ * A slower member would get no votes: after one election timeout, the leader gives up the transfer,
+ * and appends entries that this member lacks.
+ */
+export const successorDelayMsMax = 600;
 export const syncWatchIntervalMs = 250;
 /** If two checks for a slow log sync are further apart than this, the process counts as paused. */
 export const syncWatchGapMs: number = 4 * syncWatchIntervalMs;
@@ -255,6 +273,7 @@ export const copiedBytesMax: number = 1024 * 1024;
 
 assert(failoverJitterMs < failoverTurnMs, "jitter does not reorder the candidates");
 assert(failoverTurnMs < failoverRetryMs, "the next candidacy starts before a retry");
+assert(fasterDiskTimesMin > 2, "equal disks cause no transfer of leadership");
 assert(syncSlowMs < syncStalledMs, "a slow sync causes a warning before it ends the process");
 assert(syncWatchGapMs < syncStalledMs, "a paused process is not reported as a slow disk");
 assert(diskCriticalPercent < 100, "the critical disk threshold is below disk_low_bytes");

@@ -6,7 +6,7 @@ import { hostPortText } from "../../common/base/host-port.js";
 import type { RunningConfig } from "../../common/config/running.js";
 import { RaftMember } from "../cluster/raft-backend/raft-member.js";
 import type { MemberOptions, OpenDeps } from "../cluster/raft-backend/member-options.js";
-import { WalWatchdog } from "../cluster/raft-backend/replica/disk-watch.js";
+import { WalWatchdog } from "../cluster/raft-backend/replica/wal-watchdog.js";
 import { addressesOf } from "../../common/host/addresses.js";
 import { randomId, randomShortUuid } from "../../common/host/entropy.js";
 import { systemClock as clock } from "../../common/host/system-clock.js";
@@ -72,8 +72,10 @@ export async function openRaftMember(
     logger: log.child({ component: "move" }),
     onFatal,
   });
-  const status = (): RaftStatus => statusOf(member);
   let watchdog: WalWatchdog | undefined;
+  // Spreading the status would compute its hash.
+  const status = (): RaftStatus =>
+    Object.assign(statusOf(member), { slowSyncMs: watchdog?.slowSyncMs });
   return {
     member,
     moveAdmin: move,

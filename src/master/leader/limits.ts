@@ -263,6 +263,11 @@ export const limits = {
    * check, in case it has missed an event.
    */
   recheckMs: 500,
+  /** A move for balance waits until a copy has had open scrolls for six hours without a break. */
+  pointsWaitMsMax: 21_600_000,
+  pointsRecheckMs: 3_000,
+  /** After a new plan, such a move waits this long for a current list of the open scrolls. */
+  pointsResponseMs: 250,
   proposeBudgetMs: 8_000,
   proposeRetryMs: 500,
   /** Maximum number of copies that one command reports as started or failed. */

@@ -233,6 +233,7 @@ function onResponse(
 /** Handles a local report that a member is unreachable or that its snapshot transfer has ended. */
 export function onLeaderLocal(core: Core, input: LocalInput): void {
   assert(core.role === "leader", "the report is for a leader");
+  if (input.kind === "awaitResponses") core.electionElapsedTicks = 0;
   if (input.kind !== "unreachable" && input.kind !== "snapshotStatus") return;
   const progress = leadershipOf(core).progress.get(input.member);
   if (progress === undefined || input.member === core.memberId) return;

@@ -180,6 +180,8 @@ export type LocalInput =
   | { readonly kind: "unreachable"; readonly member: MemberId }
   /** Result of the snapshot transfer to `member` (MsgSnapStatus). */
   | { readonly kind: "snapshotStatus"; readonly member: MemberId; readonly failed: boolean }
+  /** The leader's followers cannot have responded yet, so its check for a quorum restarts. */
+  | { readonly kind: "awaitResponses" }
   /** Stop asking for pre-votes, in favour of another member. */
   | { readonly kind: "withdraw" }
   /** Contact with the leader is lost, so this member may vote at once (MsgForgetLeader). */

@@ -41,6 +41,7 @@ import { streamCommands } from "./commands/streams.js";
 import { lifecyclePolicyCommands } from "./commands/lifecycle-policies.js";
 import { managedIndexCommands } from "./commands/managed-indices.js";
 import { lifecycleStepCommands } from "./commands/lifecycle-step.js";
+import { lostReplicaCommands } from "./commands/lost-replicas.js";
 
 type Table = typeof clusterCommands &
   typeof settingsCommands &
@@ -66,6 +67,7 @@ type Table = typeof clusterCommands &
   typeof managedIndexCommands &
   typeof lifecycleStepCommands &
   typeof shardAssignCommands &
+  typeof lostReplicaCommands &
   typeof shardReportCommands;
 
 /** The union of the commands in all tables. */
@@ -96,6 +98,7 @@ const table: Table = {
   ...managedIndexCommands,
   ...lifecycleStepCommands,
   ...shardAssignCommands,
+  ...lostReplicaCommands,
   ...shardReportCommands,
 };
 const definitions = new Map(Object.entries(table)) as unknown as ReadonlyMap<

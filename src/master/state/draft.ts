@@ -7,7 +7,7 @@
 import { assert, assertDefined } from "../../common/base/assert.js";
 import { counted } from "../../common/base/counted.js";
 import type { PersistentMap } from "../../common/base/persistent-map.js";
-import { compareStrings, sortedNumbers } from "../../common/base/sorted.js";
+import { sortedNumbers, sortedRecord } from "../../common/base/sorted.js";
 import { shellWord } from "../../common/base/text.js";
 import { isRemoved } from "./nodes/absence.js";
 import type { AccessToken } from "../../common/model/access-token.js";
@@ -30,6 +30,7 @@ import {
   type ShardRecord,
   type ShardRef,
   type Tombstone,
+  isActive,
 } from "../../common/model/model.js";
 import type { Absence } from "../../common/model/node-facts.js";
 import {
@@ -54,6 +55,7 @@ import type { SnapshotPolicy } from "../../common/model/snapshot-policy.js";
 import { isEnabled } from "./versions.js";
 import { natural, optional, string, type Fields } from "../../common/model/codec.js";
 import type { LifecyclePolicy } from "../../common/model/lifecycle-policy.js";
+import { withOutdated } from "./indices/lost-replicas.js";
 
 /**
  * Metadata of the log entry that is being applied. The leader writes `nowMs` and `uuid` into the
@@ -275,7 +277,7 @@ export class Draft {
     const tombstone = { indexUuid: uuid, indexName: name, deletedAtMs: nowMs, holders };
     const isRestorable =
       isEnabled(this.before, "undelete") && keepDeletedMs(this.before.settings) > 0;
-    this.setTombstone(uuid, isRestorable ? { ...tombstone, kept: index } : tombstone);
+    this.setTombstone(uuid, isRestorable ? { ...tombstone, kept: keptIndexOf(index) } : tombstone);
   }
 
   /** Removes the proof of the index (index-lifecycle.ts), unless `change` has a new record. */
@@ -398,6 +400,12 @@ function holdersOf(index: IndexRecord, state: ClusterState): Tombstone["holders"
   );
 }
 
+/** The primaries of a deleted index get an UpdateShard that blocks writes, and omits lost replicas. */
+function keptIndexOf(index: IndexRecord): IndexRecord {
+  const shards = index.shards.map((one) => (one.copies.some(isActive) ? withOutdated(one) : one));
+  return shards.every((shard, at) => shard === index.shards[at]) ? index : { ...index, shards };
+}
+
 function isOlder(a: Tombstone, b: Tombstone): boolean {
   if (a.deletedAtMs !== b.deletedAtMs) return a.deletedAtMs < b.deletedAtMs;
   return a.indexUuid < b.indexUuid;
@@ -422,10 +430,6 @@ export function patchRecord(
     }
   }
   return changed ? sortedRecord(next) : undefined;
-}
-
-export function sortedRecord<V>(entries: Iterable<readonly [string, V]>): Record<string, V> {
-  return Object.fromEntries([...entries].sort(([a], [b]) => compareStrings(a, b)));
 }
 
 /** Version and UUID of the index that the caller has read (optimistic locking). */

@@ -10,9 +10,8 @@ import { rejection, type Rejection } from "./outcome.js";
 
 /**
  * The first version of each feature, such as a command in the log (`token.set`) or a new field.
- * Release 0.1 knows version 1, release 0.2 version 6, release 0.5 version 10, and release 0.6
- * version 18.
- * Versions 2 to 5 were never released.
+ * Release 0.1 knows version 1, release 0.2 version 6, release 0.5 version 10, release 0.6
+ * version 18, and release 0.7 version 23. Versions 2 to 5 were never released.
  */
 export const featureVersions = {
   /** Allocation filters by `_host_ip` and `_publish_ip`. */
@@ -120,11 +119,15 @@ export const featureVersions = {
   dataStreams: 23,
   /** Lifecycle policies, their commands, and `lifecycle` of indices. */
   lifecyclePolicies: 23,
+  /** A copy whose node is lost stays in-sync until `shard.outdated`, or a report of its primary. */
+  lostReplicas: 24,
+  /** A cancellation that accepts data loss holds the automatic deletions. */
+  heldDeletions: 24,
 } as const;
 
 export type Feature = keyof typeof featureVersions;
 
-export const featureVersionMax = 23;
+export const featureVersionMax = 24;
 
 export function featureVersionProblem(version: number): string | undefined {
   const what = `feature version ${String(version)}`;

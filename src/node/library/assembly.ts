@@ -38,6 +38,7 @@ import { StateBarrier } from "./routing/state-barrier.js";
 import { StateWatch, type Watch } from "./routing/state-watch.js";
 import { type NodeDeps, startNode } from "./running-node.js";
 import { Stores } from "./stores/stores.js";
+import { claimDirectory } from "./directory-owner.js";
 
 /** The additions of a program that serves clients. */
 export interface Extension extends Pick<NodeDeps, "linger"> {
@@ -81,9 +82,7 @@ export async function assembleNode(
 ): Promise<AssembledNode> {
   const options = { ...defaults, ...given };
   const { nodeId, dataDir, engine, logger, tls } = options;
-  if (options.masters.length === 0) {
-    throw new FatalError(exitCode.config, "masters is empty; list the gRPC address of each master");
-  }
+  requireMasters(options.masters);
   const tuning = tuningOf(given.tuning);
   const security = tls && (await openNodeSecurity(tls, nodeId, logger, plainRoles));
   const deps = { logger, security, linger, onFatal: options.onFatal };
@@ -97,6 +96,7 @@ export async function assembleNode(
     checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind, engine.formatMax),
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind).then(files.fillReserve);
+      await claimDirectory(files, options);
       const isDiskFull = (): Promise<boolean> => around.hostLoad().then(hasFullDisk, () => false);
       const findStore = stores?.find.bind(stores);
       const nodeDeps = { ...parts, ...around, isDiskFull, findStore, view: watch.view };
@@ -188,4 +188,9 @@ function tuningOf(given: Partial<Tuning> = {}): Tuning {
     throw new FatalError(exitCode.config, text);
   }
   return tuning;
+}
+
+function requireMasters(addresses: readonly string[]): void {
+  if (addresses.length > 0) return;
+  throw new FatalError(exitCode.config, "masters is empty; list the gRPC address of each master");
 }

@@ -90,6 +90,8 @@ export interface ShardStore {
   findRequests(requestIds: readonly string[]): Promise<readonly LogRecord[]>;
   /** The engine defines the format of queries and results. It throws for an invalid query. */
   search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array>;
+  /** True while a scroll or a point in time is open here. A move for balance then waits. */
+  readonly hasPoints?: boolean;
   /** Disk format of these files. Default: 1. */
   readonly format?: number;
   /** Defined while {@link convert} runs. */

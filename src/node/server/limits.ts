@@ -114,6 +114,9 @@ export const refreshWaitMs = 1_000;
 export const refreshPauseMs = 5_000;
 /** A forwarded request is given up earlier if its master fails this many checks in a row. */
 export const masterChecksCountMax = 2;
+/** Interval at which such a request looks for another master, and the deadline of the check then. */
+export const replacementCheckMs = 200;
+export const replacedMasterCallMs = 1000;
 export const forwardedCountMax = 512;
 /** Maximum number of names and patterns in `_source`. */
 export const sourcePatternsMax = 1000;

@@ -25,6 +25,14 @@ export function builtProgram(from: string, scratch: string): string {
 /** Returns the folder with the files of `from` and its build. A commit is built below `scratch`. */
 export function builtCheckout(from: string, scratch: string): string {
   if (existsSync(resolve(from, program))) return resolve(from);
+  const folder = sourceCheckout(from, scratch);
+  hurry(folder);
+  run(process.execPath, [join(folder, "src/bootstrap.mjs"), "build"]);
+  return folder;
+}
+
+/** Returns a folder below `scratch` with the files of the commit. */
+export function sourceCheckout(from: string, scratch: string): string {
   const folder = join(scratch, "build");
   mkdirSync(folder);
   const archive = run("git", ["-C", root, "archive", from]);
@@ -35,8 +43,6 @@ export function builtCheckout(from: string, scratch: string): string {
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
     copyFileSync(join(root, "package-lock.json"), join(folder, "package-lock.json"));
   }
-  hurry(folder);
-  run(process.execPath, [join(folder, "src/bootstrap.mjs"), "build"]);
   return folder;
 }
 

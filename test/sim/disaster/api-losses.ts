@@ -17,6 +17,7 @@ import { type Pod, positionOf } from "../site/pod.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import { isFirstSnapshot, isReserved, StoredObjects } from "./stored-objects.js";
+import { heldDeletionsKey } from "../../../src/master/state/settings/held-deletions.js";
 
 /** A rewrite raises the version by much more than this, and a run writes much less. */
 const versionGapMin = 1_000_000;
@@ -253,13 +254,15 @@ export class ApiLosses {
   }
 
   /** A rejected command allows no loss, so wait for an answer that shows its effect. */
-  #beforeAnswer(master: SiteMaster, { version }: ClusterState): void {
+  #beforeAnswer(master: SiteMaster, { version, settings }: ClusterState): void {
     const site = this.#site;
     const isEffective = ({ side, state }: Announcement): boolean =>
       side === master.side && (side === "raft" || version > state.version + versionGapMin);
     for (const { command, side, state } of this.#announced.filter(isEffective)) {
       site.allowLoss(command, state);
       if (side === "raft") site.reopen(master);
+      else if (!(heldDeletionsKey in settings))
+        site.findings.add("old rule", `${master.name} holds no deletions after ${command}`);
     }
     this.#announced = this.#announced.filter((one) => !isEffective(one));
   }

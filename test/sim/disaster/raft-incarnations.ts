@@ -9,6 +9,7 @@ import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import type { OldCopies } from "./raft-copies.js";
 import { hasIdentity, incarnationOn, type IncarnationKey, original } from "./raft-disks.js";
+import { heldDeletionsKey } from "../../../src/master/state/settings/held-deletions.js";
 
 /** A command that announces data loss. */
 export interface Restart {
@@ -39,7 +40,11 @@ export class Incarnations {
     this.#site = site;
     this.#copies = copies;
     site.history.isExempt = (master) => this.#isExempt(master);
-    site.history.beforeAnswer.push((master) => {
+    site.history.beforeAnswer.push((master, { settings }) => {
+      const isRestarted = (this.of(master) ?? original).id !== original.id;
+      site.findings.expect(!isRestarted || heldDeletionsKey in settings, "old rule", () => {
+        return `${master.name} holds no deletions after a revival or a restore`;
+      });
       site.findings.expect(!this.isOld(master), "one cluster", () => {
         return `${master.name} answers after its contact with a newer incarnation`;
       });

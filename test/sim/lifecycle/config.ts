@@ -40,5 +40,5 @@ export function drawConfig(seed: number, drills: readonly string[]): LifecycleCo
     routingAgeMsMax: pick(random, [0, 500, 3000]),
     leaderTuning: { callMs: 5000, retryMsMax: 1000, stallMs: 12_000 },
   };
-  return config.drill === "movedAlias" ? { ...config, targets: ["app"] } : config;
+  return config.drill?.endsWith("Alias") === true ? { ...config, targets: ["app"] } : config;
 }

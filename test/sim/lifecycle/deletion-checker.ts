@@ -81,6 +81,7 @@ export class DeletionChecker {
     const isBlocked = settings.custom["index.blocks.delete"] === "true";
     findings.expect(!isBlocked, "delete block", () => `${name} is deleted`);
     this.#checkTime(taken, history);
+    this.#scene.checkHold(name);
     if (history.hasSnapshot !== true) return;
     coverage.count("deletion: with a snapshot");
     this.#ledger.checkArchive(index);

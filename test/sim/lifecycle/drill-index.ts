@@ -131,11 +131,11 @@ export class DrillIndex {
     this.#scene.findings.expect(isPaused, "paused", () => `${this.name} is not paused`);
   }
 
-  async expectFinding(kind: string): Promise<void> {
+  async expectFinding(kind: string, subject: string = this.name): Promise<void> {
     const monitor = findingsMonitorOf(this.#scene.cluster);
     const { findings } = await monitor.report(false);
     monitor.close();
-    const isListed = findings.some((one) => one.kind === kind && one.subjects.includes(this.name));
-    this.#scene.findings.expect(isListed, "finding", () => `${kind} lacks ${this.name}`);
+    const isListed = findings.some((one) => one.kind === kind && one.subjects.includes(subject));
+    this.#scene.findings.expect(isListed, "finding", () => `${kind} lacks ${subject}`);
   }
 }

@@ -63,6 +63,38 @@ const ofProtections: Drills = {
     index.expectPaused();
     await resumeAll(scene);
   },
+  /** The old retention has ended before the restore, or ends while the deletions are held. */
+  forgottenRetention: async (index, stage) => {
+    const { scene } = stage;
+    await index.retire();
+    const restore = backUp(stage);
+    await index.putPolicy({ keep: "3650d" });
+    scene.skip(pick(scene.random, [28 * dayMs, 40 * dayMs]));
+    await restore();
+    scene.skip(2 * dayMs);
+    await index.expectKept(3);
+    await index.untilWait("held_deletion");
+    await index.expectFinding("deletions_held", index.target);
+    await index.putPolicy({ keep: "3650d" });
+    await scene.confirmDeletions();
+    await index.expectKept(3);
+    await index.putPolicy();
+  },
+  /** The masters forget that the index has become the write index again. */
+  forgottenAlias: async (index, stage) => {
+    const { scene } = stage;
+    await index.retire();
+    const restore = backUp(stage);
+    const { name = "" } = writeIndexOf(scene, "app") ?? {};
+    await scene.propose(
+      indexAliases(aliasRemove(name, "app"), aliasAdd(index.name, "app", { isWriteIndex: true })),
+    );
+    await scene.wait(recordDelayMs);
+    await restore();
+    index.expectPaused();
+    await resumeAll(scene);
+    if (writeIndexOf(scene, "app")?.name === index.name) await rollOver(scene, "app");
+  },
   forgottenUndelete: async (index, stage) => {
     const { scene } = stage;
     await index.retire();

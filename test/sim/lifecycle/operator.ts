@@ -24,6 +24,7 @@ export const operatorActions: Readonly<Record<string, Action>> = {
     await scene.wait(scene.random.below(3000));
     await scene.call("UpdateIndexLifecycle", { action: "add", indices: [name], policy });
   },
+  confirmDeletions: (scene) => scene.confirmDeletions(),
   resume: (scene) => resumeAll(scene),
   rollOver: (scene, _index, target) => rollOver(scene, target),
   protect: (scene, { name }) => setBlock(scene, name, "delete", true),

@@ -39,6 +39,7 @@ export const lifecycleMode: SimMode = {
     ...stepKinds.map((kind) => `step: ${kind}`),
     ...["rollover", "transition", "snapshot", "delete"].map((kind) => `previewed: ${kind}`),
     ...["on time", "late", "with a snapshot"].map((kind) => `deletion: ${kind}`),
+    ...["confirmation", "hold"].map((end) => `deletion: after the ${end}`),
     ...["add", "remove", "change", "retry"].map((kind) => `command: lifecycle.${kind}`),
     "command: lifecyclePolicy.delete",
     "command: stream.delete",

@@ -20,6 +20,10 @@ import type { RaftChecker } from "../raft-checker.js";
 import type { Reference } from "../reference.js";
 import type { Coverage, Findings } from "../violation.js";
 import type { World } from "../world.js";
+import type { DataNodes } from "../data-nodes.js";
+import type { Documents } from "../documents.js";
+import type { ClusterState } from "../../../src/common/model/model.js";
+import type { Command } from "../../../src/master/state/commands.js";
 
 export type Script = (stage: Stage) => Promise<void>;
 
@@ -35,6 +39,8 @@ interface StageDeps {
   readonly raft: RaftChecker;
   readonly members: MemberChanges;
   readonly clients: Clients;
+  readonly nodes: DataNodes;
+  readonly documents: Documents;
   readonly requests: CalmRequests;
   readonly leader: () => number | undefined;
   /** Runs all checks after an event. Returns true after a violation. */
@@ -104,6 +110,14 @@ export class Stage {
 
   get nowMs(): number {
     return this.#deps.world.nowMs;
+  }
+
+  get state(): ClusterState {
+    return this.#deps.reference.state;
+  }
+
+  get parts(): Pick<StageDeps, "masters" | "nodes" | "documents" | "network" | "coverage"> {
+    return this.#deps;
   }
 
   get sparesCount(): number {
@@ -179,6 +193,20 @@ export class Stage {
   write(number: number): () => boolean {
     const requestNo = this.#deps.requests.ask("clusterSettings", this.machine(number).place);
     return () => this.#deps.clients.wasServed(requestNo);
+  }
+
+  /** Needs a leader that stays. */
+  async propose(command: Command): Promise<void> {
+    const { masters, leader } = this.#deps;
+    const { loop, member } = assertDefined(masters[leader() ?? masters.length], "a master leads");
+    let isAccepted = false;
+    loop?.run(() => {
+      member?.controlPlane.propose(command, { deadlineMs: undefined, origin: "script" }).then(
+        ({ result }) => (isAccepted = result.ok),
+        () => undefined,
+      );
+    });
+    await this.until(`${command.kind} is accepted`, formedWithinMs, () => isAccepted);
   }
 
   /** The next changes must lead to exactly these members, one after the other. */

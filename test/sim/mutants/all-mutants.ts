@@ -17,6 +17,7 @@ import { snapshotMutants } from "./snapshot-mutants.js";
 import { systemMutants } from "./system-mutants.js";
 import { timelineMutants } from "./timeline-mutants.js";
 import { formatMutants } from "./format-mutants.js";
+import { badDayMutants } from "./bad-day-mutants.js";
 
 export const allMutants: readonly Mutant[] = [
   ...shellMutants,
@@ -36,4 +37,5 @@ export const allMutants: readonly Mutant[] = [
   ...lifecycleMutants,
   ...recoveryMutants,
   ...timelineMutants,
+  ...badDayMutants,
 ];

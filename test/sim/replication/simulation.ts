@@ -8,7 +8,7 @@ import type { Random } from "../../../src/common/base/random.js";
 import { featureVersionMax } from "../../../src/master/state/versions.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import { openCluster } from "../controller-run.js";
-import type { Drawn, Outcome, SimMode } from "../mode.js";
+import { type Drawn, type Outcome, type SimMode, joined } from "../mode.js";
 import type { Fault } from "../plan.js";
 import { exponential, pick, streamOf } from "../seeded.js";
 import {
@@ -159,19 +159,6 @@ async function simulateQueries(
   await until(scene, "each kind of query succeeds", () => hasEnded);
   checkHistory(scene.findings, history);
   return scene.outcome(history.length);
-}
-
-function joined(first: Outcome, second: Outcome, purpose: string): Outcome {
-  const counts = new Map(first.counts);
-  for (const [name, count] of second.counts) counts.set(name, count + (counts.get(name) ?? 0));
-  return {
-    violation: second.violation,
-    traceHash: first.traceHash.slice(0, 8) + second.traceHash.slice(8),
-    simulatedMs: first.simulatedMs + second.simulatedMs,
-    eventsCount: first.eventsCount + second.eventsCount,
-    counts,
-    timeline: [...first.timeline, `0.000 a new cluster starts for ${purpose}`, ...second.timeline],
-  };
 }
 
 /** Advances the clock itself, because it does not run inside the simulated time. */

@@ -7,7 +7,7 @@ import { type Backend, backendOf } from "../../../src/common/model/model.js";
 import { featureVersionMax } from "../../../src/master/state/versions.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";
-import { DataNodes, usesDevnode } from "../data-nodes.js";
+import { DataNodes, hostOf } from "../data-nodes.js";
 import type { KubernetesMasterDeps } from "../kubernetes/master.js";
 import { epochWallMs } from "../event-loop.js";
 import type { Exit, MasterDeps } from "../master.js";
@@ -78,7 +78,7 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
     );
     this.nodes = new DataNodes(
       { all: config.dataNodesCount, go: 0 },
-      { ...shared, masters: () => this.masters, masterAddresses, usesDevnode: usesDevnode(seed) },
+      { ...shared, masters: () => this.masters, masterAddresses, hostNode: hostOf(seed) },
     );
     this.masterDeps = {
       ...shared,

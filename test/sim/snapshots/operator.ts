@@ -78,9 +78,10 @@ export function otherIndices(site: Site): IndexRecord[] {
   return site.state.indices.sortedValues().filter(({ name }) => name !== indexName);
 }
 
-export async function putPolicy({ home, random }: Stage): Promise<void> {
+export async function putPolicy({ home, random }: Stage, retention?: object): Promise<void> {
   const schedule = { expression: "* * * * *" };
-  const deletion = pick(random, [{ max_count: 1 }, { max_count: 2 }, { max_age: "5m" }]);
+  const deletion =
+    retention ?? pick(random, [{ max_count: 1 }, { max_count: 2 }, { max_age: "5m" }]);
   const content = { partial: chance(random, 0.3) };
   const spec = { repository, content, creation: schedule, deletion, restore_test: schedule };
   await home.insist("PutSnapshotPolicy", { name: policyName, spec });

@@ -20,9 +20,14 @@ import { Scene } from "../replication/scene.js";
 import { streamOf } from "../seeded.js";
 import type { SnapshotsConfig } from "./config.js";
 import { deposablePlane } from "./deposable-plane.js";
+import {
+  heldDeletionsKey,
+  withHeldDeletions,
+} from "../../../src/master/state/settings/held-deletions.js";
 
 const callDeadlineMs = 20_000;
 const waitMsMax = 200_000;
+export const announcedHoldMs: number = 72 * 3_600_000;
 
 export type SiteConfig = DocumentsConfig & Pick<SnapshotsConfig, "leaderTuning">;
 
@@ -32,6 +37,7 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
   lastError = "";
   #depose: () => void;
   #clientsCount = 100;
+  #restore = { sinceMs: -Infinity, commandsCount: 0 };
 
   constructor(cluster: DevNodeCluster, config: Config, other?: Site) {
     super(cluster, config, other ? "m" : "n");
@@ -131,9 +137,28 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
     const nodes = backup.nodes.sortedValues();
     this.note(`the masters continue with version ${backup.version}`);
     const counters = { epoch: first, version: first };
-    await cluster.restore(withoutUnfinishedSnapshots(backup), counters, {
-      arrived: () => [...nodes],
-    });
+    const sinceMs = Math.max(wallMs, cluster.plane.nowMs());
+    const settings = withHeldDeletions(backup.settings, sinceMs);
+    const restored = { ...withoutUnfinishedSnapshots(backup), settings };
+    await cluster.restore(restored, counters, { arrived: () => [...nodes] });
+    this.#restore = { sinceMs, commandsCount: cluster.plane.appliedCommands.length };
+  }
+
+  confirmDeletions(): Promise<unknown> {
+    return this.call("UpdateClusterSettings", { changes: [{ key: heldDeletionsKey }] });
+  }
+
+  /** Must be called when a policy deletes something. */
+  checkHold(subject: string): void {
+    const { sinceMs, commandsCount } = this.#restore;
+    const { plane } = this.cluster;
+    if (sinceMs === -Infinity) return;
+    const isConfirmed = plane.appliedCommands
+      .slice(commandsCount)
+      .some((one) => one.kind === "cluster.settings" && heldDeletionsKey in one.changes);
+    this.coverage.count(`deletion: after the ${isConfirmed ? "confirmation" : "hold"}`);
+    const isAllowed = isConfirmed || plane.nowMs() >= sinceMs + announcedHoldMs;
+    this.findings.expect(isAllowed, "old rule", () => `restored masters delete ${subject}`);
   }
 
   /** Returns the function that deposes it. */

@@ -110,6 +110,7 @@ function connectState(stage: Stage, site: Site): void {
       site.observe(() => {
         for (const change of changes) onChange(stage, change, command);
         stage.checker.onCommand(command, after);
+        if (command.kind === "snapshot.delete" && command.run) site.checkHold("snapshots");
       });
     },
     onSnapshot: () => undefined,

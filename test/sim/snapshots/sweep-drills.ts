@@ -12,8 +12,11 @@ import {
   skipTime,
   takeSnapshot,
   untilIdle,
+  putPolicy,
 } from "./operator.js";
 import type { Stage } from "./stage.js";
+import { announcedHoldMs } from "./site.js";
+import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
 
 const headWrites = /^write .*\/snapshots\/.*\/head$/;
 
@@ -136,6 +139,7 @@ export const sweepDrills: Readonly<Record<string, Drill>> = {
     await beginSnapshot(stage);
     await held.untilSent();
     await home.restoreMasters(pick(random, [before, home.state]));
+    await home.confirmDeletions();
     await expire(stage, first);
     await sweep(stage);
     held.release();
@@ -152,6 +156,7 @@ export const sweepDrills: Readonly<Record<string, Drill>> = {
     await home.insist("DeleteSnapshots", { repository, names: [id] });
     await marker.untilSent();
     await home.restoreMasters(backup);
+    await home.confirmDeletions();
     const base = hold(stage, "slow", /^read .*\/chains\//);
     const { name } = await home.until("the restore begins", () =>
       restore(stage, home, { snapshot: id }),
@@ -163,10 +168,39 @@ export const sweepDrills: Readonly<Record<string, Drill>> = {
     await home.until("the restore ends", () => home.cluster.isComplete(name));
     await sweep(stage);
   },
+  /** Restored masters have forgotten a longer retention. They still take snapshots. */
+  forgottenRetention: async (stage) => {
+    const { home, random, store } = stage;
+    await deleteSnapshots(home, ["*"]);
+    const deleted = await takeSnapshot(stage);
+    await putPolicy(stage, { max_count: 1 });
+    const backup = home.state;
+    await putPolicy(stage, { max_count: 100 });
+    for (let count = 0; count < 3; count += 1) await scheduledSnapshot(stage, minuteMs);
+    await home.insist("DeleteSnapshots", { repository, names: [deleted.head.id] });
+    await untilIdle(home);
+    await home.restoreMasters(backup);
+    for (let count = 0; count < 3; count += 1) await scheduledSnapshot(stage, 20 * 60 * minuteMs);
+    await home.insist("CleanUpRepository", { name: repository });
+    const isKept = [...deleted.usedKeys].every((key) => store.objects.has(key));
+    home.findings.expect(isKept, "old rule", () => "restored masters sweep a deleted snapshot");
+    const monitor = findingsMonitorOf(home.cluster);
+    const held = (await monitor.report(false)).findings.find(
+      (one) => one.kind === "deletions_held",
+    );
+    monitor.close();
+    const isNamed = /policy often would delete \d+ snapshots/.test(held?.consequences.join() ?? "");
+    home.findings.expect(isNamed, "finding", () => `it says ${held?.consequences.join()}`);
+    const oldest = scheduledIds(stage)[0] ?? "";
+    if (chance(random, 0.5)) await home.confirmDeletions();
+    else skipTime(stage, announcedHoldMs);
+    await home.until("the retention applies", () => !scheduledIds(stage).includes(oldest));
+  },
   /** The masters return to a moment of the storm, with its jobs, policies and restores. */
   oldBackup: async (stage) => {
     const { home, random, backups } = stage;
     await home.restoreMasters(pick(random, [home.state, ...backups]));
+    if (chance(random, 0.5)) await home.confirmDeletions();
     skipTime(stage, keepDeletedMs + minuteMs);
     await sweep(stage);
     for (const { name } of otherIndices(home)) await home.propose({ kind: "index.delete", name });
@@ -180,6 +214,23 @@ export const sweepDrills: Readonly<Record<string, Drill>> = {
 async function onlySnapshot(stage: Stage): Promise<string> {
   await deleteSnapshots(stage.home, ["*"]);
   return (await takeSnapshot(stage)).head.id;
+}
+
+function scheduledIds({ checker, home }: Stage): string[] {
+  return checker.listed
+    .map(({ head }) => head)
+    .filter(({ policy, clusterUuid }) => policy && clusterUuid === home.state.clusterUuid)
+    .map(({ id }) => id);
+}
+
+/** Skips this time, and waits for the next snapshot of the policy. */
+async function scheduledSnapshot(stage: Stage, skippedMs: number): Promise<void> {
+  const known = scheduledIds(stage);
+  skipTime(stage, skippedMs);
+  await stage.home.until("the policy runs", () =>
+    scheduledIds(stage).some((id) => !known.includes(id)),
+  );
+  await stage.home.wait(2000);
 }
 
 async function expire(stage: Stage, id: string): Promise<void> {

@@ -253,6 +253,7 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
     scene.propose({ kind: "template.delete", template: "component", names: ["t"] }),
   "shard.assign": "the leader",
   "shard.noPlace": "the leader",
+  "shard.outdated": "the leader",
   "shard.retry": "RetryFailed",
   "shard.started": "a node",
   "shard.failed": "a node",

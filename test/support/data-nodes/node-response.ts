@@ -1,6 +1,7 @@
 /** Converts a data node's GetNodeStats response from its protobuf form to the leader's types. */
 import type { NodeResponse, ReportedShard } from "../../../src/master/leader/requests/data-node.js";
-import { phaseOf, responseWith } from "../../../src/master/leader/requests/data-node-wire.js";
+import { phaseOf } from "../../../src/master/leader/requests/data-node-wire.js";
+import { responseWith } from "../../../src/master/leader/requests/node-response-reader.js";
 import type { DataNodeStats__Output } from "../../../src/common/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats__Output } from "../../../src/common/generated/quidditch/data/ShardStats.js";
 

@@ -129,6 +129,7 @@ export function nodeContextOf(
     isFullOfDeleted: () => false,
     hasSpaceFor: () => true,
     isConfirmed: () => true,
+    isSilentSinceLoss: () => false,
     wasAbandoned: () => false,
     hasUnreadRecord: () => false,
   };

@@ -211,6 +211,9 @@ function asShardStore(
         return points.run(sent.command, sent.payload);
       return readFromDisk(() => searchStore(store, query));
     },
+    get hasPoints() {
+      return points?.isEmpty === false;
+    },
     get format() {
       return store.format ?? 1;
     },

@@ -438,6 +438,10 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
     epoch: count,
     items: shortList(fc.record({ ...shardRef, expectedShardVersion: count, hasPlace: flag })),
   }),
+  "shard.outdated": fc.record({
+    epoch: count,
+    items: shortList(fc.record({ ...shardRef, expectedShardVersion: count })),
+  }),
   "shard.retry": fc.record({ shards: shortList(fc.record(shardRef)) }),
   "shard.started": fc.record({
     items: shortList(fields({ ...shardRef, allocationId: text, primaryTerm: count }, { process })),

@@ -27,6 +27,7 @@ import {
 import { optionsOf } from "../../../src/master/state/commands/aliases.js";
 import { indexNamesOfAlias } from "../../../src/master/state/health.js";
 import { outlineOf, templateKey } from "../../../src/common/model/template.js";
+import { lostReplicas } from "../../../src/master/state/indices/lost-replicas.js";
 
 /** Skips the records that `state` shares with `validState`, which has already passed this check. */
 export function checkState(state: ClusterState, validState?: ClusterState): string[] {
@@ -183,8 +184,11 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
   // A switch between the backends (Raft and Kubernetes) must be the only change of the transition.
   const isInitialized = before.clusterUuid !== "";
   const isSwitch = isInitialized && backendOf(before) !== backendOf(after);
-  // A switch that loses entries also drops the unfinished snapshots.
-  const others = changes.filter(({ kind }) => kind !== "snapshotJob");
+  // A switch that loses entries also drops the unfinished snapshots, and holds the deletions.
+  const isLoss = before.backendMove?.acceptsDataLoss === true;
+  const others = changes.filter(
+    ({ kind }) => !isLoss || !["snapshotJob", "settings"].includes(kind),
+  );
   problems.push(...unless(!isSwitch || others.length === 1, "a switch", "has other changes"));
   // `after.moves` is a ring buffer of shard moves. `changes` must list each new record in it.
   const addedCount = after.lastMoveSeq - before.lastMoveSeq;
@@ -247,6 +251,7 @@ function checkIndex(
     if (isUnchanged && state.nodes === checked?.nodes) continue;
     const whereShard = `shard ${name}/${String(number)}`;
     for (const copy of shard.copies) problems.push(...checkNodeOfCopy(whereShard, copy, state));
+    problems.push(...checkLostReplicas(whereShard, shard, state));
     if (isUnchanged) continue;
     const nonTargets = shard.copies.filter((copy) => !isRelocationTarget(copy));
     problems.push(
@@ -354,6 +359,18 @@ function checkInSync(where: string, shard: ShardRecord): string[] {
     ...unless(active.length === 0 || isPrimaryActive, where, "is served without its primary"),
     ...unless(!isPrimaryActive || shard.primaryTerm > 0, where, "has a primary without a term"),
     ...unless(areInSyncKnown, where, "counts a copy as in-sync that it does not have"),
+  ];
+}
+
+/** Only a node with `peer_recovery` waits until the leader has removed them from the set. */
+function checkLostReplicas(where: string, shard: ShardRecord, state: ClusterState): string[] {
+  if (lostReplicas(shard).length === 0) return [];
+  const isAwaited = shard.copies
+    .filter(isActive)
+    .every(({ nodeId }) => state.nodes.get(nodeId)?.capabilities.includes("peer_recovery"));
+  return [
+    ...unless(isEnabled(state, "lostReplicas"), where, "has a lost replica before the upgrade"),
+    ...unless(isAwaited, where, "has a lost replica that its primary does not wait for"),
   ];
 }
 

@@ -235,6 +235,26 @@ describe("the status command", () => {
     expect(text).toMatch(/^There is no leader: 1 of 3 voting masters answers, and 2 are needed/m);
     expect(text).toMatch(/^ {2}Master m2 does not answer$/m);
     expect(text).toContain("Start m2 and m3");
+    expect(text).toContain("cluster revive");
+  });
+
+  it("does not advise a revival while a majority runs", async () => {
+    const other = await startOtherMaster();
+    for (const memberId of [101, 102, 103]) admin.edit(memberId, { isLeader: false });
+    admin.edit(102, { grpcAddress: `127.0.0.1:${other.port}` });
+    loseLeader();
+    loseLeader(other);
+    const { text } = await status();
+    expect(text).toMatch(/^There is no leader: 2 of 3 voting masters/m);
+    expect(text).not.toContain("revive");
+  });
+
+  it("asks the other masters if the given one hears no leader", async () => {
+    const other = await startOtherMaster();
+    for (const memberId of [101, 102, 103]) admin.edit(memberId, { isLeader: false });
+    admin.edit(102, { grpcAddress: `127.0.0.1:${other.port}` });
+    loseLeader();
+    expect((await status()).text).not.toContain("There is no leader");
   });
 
   it("exits with status 75 (temporary failure) if no master responds", async () => {
@@ -271,8 +291,16 @@ describe("the status command", () => {
   });
 });
 
-function loseLeader(): void {
-  const { controlPlane } = harness;
+async function startOtherMaster(): Promise<GrpcHarness> {
+  const memberAdmin = new FakeMemberAdmin();
+  for (const memberId of [101, 102, 103]) memberAdmin.edit(memberId, { grpcAddress: "" });
+  const other = new GrpcHarness({ memberAdmin, selfCheck: healthySelfCheck() });
+  await other.start();
+  onTestFinished(() => other.stop());
+  return other;
+}
+
+function loseLeader({ controlPlane }: GrpcHarness = harness): void {
   controlPlane.setLeader({
     ...controlPlane.leaderView,
     nodeId: "",

@@ -1,9 +1,20 @@
 /** The kinds of findings about the lifecycle policies of indices. */
 import type { Section } from "./section.js";
 
-export type LifecycleKind = "late_deletion" | "lifecycle_blocked" | "lifecycle_paused";
+export type LifecycleKind =
+  "deletions_held" | "late_deletion" | "lifecycle_blocked" | "lifecycle_paused";
 
 export const lifecycleKinds: Section<LifecycleKind> = {
+  deletions_held: {
+    severities: ["warning", "info"],
+    cause:
+      "The masters were restored, revived, or rebuilt from their data nodes, so a policy can have " +
+      "an old retention. For three days, [no policy deletes](backup.md#held-deletions) an index " +
+      "or a snapshot. The severity is `info` if no policy has a deletion.",
+    remedy:
+      "Check each policy that the finding names, and correct it. Then run " +
+      "`quidditch-admin cluster confirm-deletions`.",
+  },
   late_deletion: {
     severities: ["warning"],
     cause:

@@ -15,6 +15,7 @@ export type MasterKind =
   | "old_master"
   | "master_disk_nearly_full"
   | "master_disk_full"
+  | "master_disk_slow"
   | "master_memory_low"
   | "master_warning"
   | "master_report";
@@ -129,6 +130,15 @@ export const masterKinds: Section<MasterKind> = {
     remedy:
       "Free space on that disk. [Never delete files of the " +
       "log](members.md#never-reset-a-data-directory).",
+  },
+  master_disk_slow: {
+    severities: ["warning"],
+    cause:
+      "In the last two minutes, the log of a master has waited at least a second for its disk. " +
+      "If a master waits for 10 s, it exits with status 75.",
+    remedy:
+      "Move other load off that disk, or move the `data_dir` to a faster one. The masters " +
+      "[adapt to slow disks](members.md#slow-disks-and-links), but each change waits for them.",
   },
   master_memory_low: {
     severities: ["warning"],

@@ -22,6 +22,7 @@ import { counted, timeText } from "../words.js";
 import { durationText } from "../../../common/base/text.js";
 import type { ClusterState } from "../../../common/model/model.js";
 import { formatFindings } from "./format-findings.js";
+import { heldDeletionFindings } from "./held-deletion-findings.js";
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {
   const { state, movedTo } = facts;
@@ -41,6 +42,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...snapshotFindings(facts),
     ...lifecycleFindings(facts),
+    ...heldDeletionFindings(facts),
     ...backupFindings(facts),
   ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
   const isCritical = findings.some(({ severity }) => severity === "critical");

@@ -75,7 +75,7 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
         ...silent.map(silenceText),
         "Changes wait, and lost copies are not replaced. Searches continue",
       ],
-      advice: silent.length === 0 ? "" : majorityAdvice(silent),
+      advice: silent.length === 0 ? "" : majorityAdvice(silent, votes),
       commands: ["member list"],
       ...certificateRemedy(facts),
       ...(facts.leaderLostMs !== undefined && { startedMs: facts.leaderLostMs }),
@@ -83,7 +83,14 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
   ];
 }
 
-function majorityAdvice(silent: readonly MasterFacts[]): string {
+const electionAdvice =
+  "A majority runs, and can elect a leader. If it does not, check the disks of these masters, " +
+  "and that they reach each other on their Raft ports";
+const revivalAdvice =
+  "Only if their data is lost for good, follow 'When most masters lost their data' in " +
+  "docs/members.md (`quidditch-admin cluster revive`)";
+
+function majorityAdvice(silent: readonly MasterFacts[], votes: Votes): string {
   const stopped = sortedIds(silent.filter((master) => master.hasEmptyDisk !== true));
   const empty = sortedIds(silent.filter((master) => master.hasEmptyDisk === true));
   const mount =
@@ -93,8 +100,7 @@ function majorityAdvice(silent: readonly MasterFacts[]): string {
   return [
     ...(stopped.length === 0 ? [] : [`Start ${listed(stopped)}`]),
     ...(empty.length === 0 ? [] : [mount]),
-    "Only if their data is lost for good, follow 'When most masters lost their data' in " +
-      "docs/members.md (`quidditch-admin cluster revive`)",
+    votes.respondingCount >= votes.neededCount ? electionAdvice : revivalAdvice,
   ].join(". ");
 }
 
@@ -355,7 +361,7 @@ export function ownFindings(deps: OwnFindingsDeps): Finding[] {
 }
 
 function statusFindings({ memberStatus, moveAdmin }: OwnFindingsDeps): Finding[] {
-  const { isSuspect, waitsBecause, selfCheck } = memberStatus();
+  const { isSuspect, waitsBecause, selfCheck, slowSyncMs } = memberStatus();
   const differingCount = selfCheck?.differingMembersCount ?? 0;
   const own: Finding[] = [];
   if (isSuspect) {
@@ -371,12 +377,21 @@ function statusFindings({ memberStatus, moveAdmin }: OwnFindingsDeps): Finding[]
     const advice = "Keep all masters running until the difference is resolved";
     own.push(newFinding("master_state_differs", { text, advice }));
   }
+  if (slowSyncMs !== undefined) own.push(slowDiskFinding(slowSyncMs));
   if (moveAdmin?.isMoving === true) {
     const text = "It is moving the cluster between Raft and Kubernetes";
     const advice = "Keep all masters running until the move has ended";
     own.push(newFinding("cluster_moving", { text, advice }));
   }
   return [...own, ...(selfCheck?.oldMasters ?? []).map(oldMasterFinding)];
+}
+
+function slowDiskFinding(waitedMs: number): Finding {
+  return newFinding("master_disk_slow", {
+    text: `The disk is slow: the log has waited ${String(Math.round(waitedMs / 1000))} s for a sync`,
+    consequences: ["Changes and elections wait for the disks of most masters"],
+    advice: "Move other load off this disk, or move the data directory to a faster one",
+  });
 }
 
 function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {

@@ -51,6 +51,7 @@ import { routes } from "./routes.js";
 import { TextCache } from "../rest/text-cache.js";
 import { respondToUnserved } from "../opensearch/unserved.js";
 import { addVary } from "../rest/vary.js";
+import { reserveDanglingNames } from "./dangling-names.js";
 
 export interface HttpServerOptions {
   readonly host: string;
@@ -111,8 +112,7 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   checkOrigins(app, openness);
   respondToUnserved(app, coordinationUrl);
   checkPermissions(app, { admission: deps.admission, openness });
-  rejectOtherClusters(app, deps.controlPlane);
-  sendChangeVersions(app, deps.controlPlane);
+  serveDataNodes(app, deps);
   auditChanges(app, deps.audit);
   resolveDateMath(app, deps);
   formatSerializedResponses(app);
@@ -316,4 +316,11 @@ function connectionsCountOf(server: Server): Promise<number> {
 
 function rejectSchemas(): never {
   throw new Error("routes must not have fastify schemas");
+}
+
+/** Adds the rules for requests that a data node has forwarded. */
+function serveDataNodes(app: FastifyInstance, { controlPlane }: Deps): void {
+  rejectOtherClusters(app, controlPlane);
+  reserveDanglingNames(app, controlPlane);
+  sendChangeVersions(app, controlPlane);
 }

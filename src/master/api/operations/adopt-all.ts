@@ -37,6 +37,7 @@ import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { type IndexFacts, indexFactsOf } from "./node-queries.js";
 import { type DanglingIndex, type Survey, surveyNodes } from "./node-survey.js";
+import { holdEntry } from "../../state/settings/held-deletions.js";
 
 type Request = HandlerRequest<"AdoptAllIndices">;
 
@@ -64,6 +65,7 @@ export async function adoptAllIndices(
   if (!request.dry_run) {
     requireCertain(plan);
     if (takeover !== undefined) {
+      await write({ kind: "cluster.settings", changes: holdEntry(nowMsOf(deps)) });
       await write(takeover);
       const fields = { clusterUuid: takeover.clusterUuid, origin: context.origin };
       deps.log.warn(

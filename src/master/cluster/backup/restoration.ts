@@ -103,6 +103,15 @@ async function copyFile(disk: Disk, file: string, writer: SnapshotWriter): Promi
   await writer.finish();
 }
 
+/** @throws MasterError `corrupt` */
+export async function stateOfBackup(disk: Disk, file: string): Promise<ClusterState> {
+  const items: Item[] = [];
+  for await (const page of (await openBackup(disk, file)).pages) items.push(...page);
+  const decoded = stateFromItems(items);
+  if (!decoded.ok) throw new MasterError("corrupt", `${file} cannot be used: ${decoded.problem}`);
+  return decoded.state;
+}
+
 /**
  * Returns the state of the backup with another cluster UUID, without data nodes and with all shards
  * unassigned, so that the test copy never contacts the data nodes of the original cluster.
@@ -111,11 +120,7 @@ async function testCopyOf(
   { disk, file, nowMs }: { disk: Disk; readonly file: string; readonly nowMs: number },
   clusterUuid: string,
 ): Promise<ClusterState> {
-  const items: Item[] = [];
-  for await (const page of (await openBackup(disk, file)).pages) items.push(...page);
-  const decoded = stateFromItems(items);
-  if (!decoded.ok) throw new MasterError("corrupt", `${file} cannot be used: ${decoded.problem}`);
-  const { state } = decoded;
+  const state = await stateOfBackup(disk, file);
   const indices = [...state.indices.entries()].map(([name, index]) => {
     const { numberOfReplicas } = index.settings;
     const shards = index.shards.map(({ number, version, lastMoveSeq }) => ({

@@ -48,7 +48,7 @@ export interface MemberOptions {
   readonly joinsAsSpare?: boolean;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
-  /** If true, regular heartbeats shorten the timeout (replica/silence-watch.ts). */
+  /** If true, the timeout adapts: see replica/silence-watch.ts and replica/election-pace.ts. */
   readonly adaptsElectionTimeout?: boolean;
   readonly appendEntriesCountMax: number;
   readonly walSegmentBytes: number;

@@ -74,6 +74,7 @@ import { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { WatchHub } from "../machine/watch-hub.js";
 import { type BackupAdmin, type ClusterMember } from "../member.js";
 import { Waiting } from "./waiting.js";
+import type { Replication } from "./replica/follower-delays.js";
 
 const removedText = "this member was removed from its cluster; use another one";
 
@@ -432,8 +433,16 @@ export class RaftMember implements ClusterMember {
     return this.#running && statusOf(this.#running, this.#transport, oldMasters);
   }
 
-  async handOver(waitMs: number): Promise<void> {
-    const parts = { controlPlane: this.controlPlane, clock: this.#deps.clock };
+  /** Undefined unless this member leads. */
+  replication(): Replication | undefined {
+    const { role, memberId, lastLogIndex = 0, progress = [] } = this.#running?.replica.view() ?? {};
+    if (role !== "leader") return undefined;
+    return { lastLogIndex, followers: progress.filter(({ member }) => member !== memberId) };
+  }
+
+  /** @param candidates Default: all voters. */
+  async handOver(waitMs: number, candidates?: readonly MemberId[]): Promise<void> {
+    const parts = { controlPlane: this.controlPlane, clock: this.#deps.clock, candidates };
     if (this.#running !== undefined) await handOver(this.#running, parts, waitMs);
   }
 

@@ -301,7 +301,7 @@ function createReplica(
       transport,
       hub,
       tickMs,
-      adaptsBelowMs: adaptsElectionTimeout ? tickMs * electionTimeoutTicks : undefined,
+      adaptsFromMs: adaptsElectionTimeout ? tickMs * electionTimeoutTicks : undefined,
       proposals: controlPlane.proposals,
       reads: controlPlane.reads,
       disk: diskWatch,
@@ -438,14 +438,20 @@ function memberEvents(
   };
 }
 
+interface HandOverParts {
+  readonly controlPlane: ControlPlane;
+  readonly clock: Clock;
+  readonly candidates: readonly MemberId[] | undefined;
+}
+
 /** If this member leads, transfers leadership and waits up to `waitMs` for the new leader. */
 export async function handOver(
   { replica, leaderAdmin }: Pick<RunningMember, "replica" | "leaderAdmin">,
-  { controlPlane, clock }: { readonly controlPlane: ControlPlane; readonly clock: Clock },
+  { controlPlane, clock, candidates }: HandOverParts,
   waitMs: number,
 ): Promise<void> {
   if (replica.view().role !== "leader") return;
-  const target = leaderAdmin.successor();
+  const target = leaderAdmin.successor(candidates);
   if (target === undefined) return;
   const transferred = new Promise<void>((resolve) => {
     const done = (): void => {

@@ -10,20 +10,23 @@ import {
 } from "../../state/snapshots/outdated-jobs.js";
 import type { Change } from "../../state/changes.js";
 import type { ClusterState } from "../../../common/model/model.js";
+import { withHeldDeletions } from "../../state/settings/held-deletions.js";
 
 export function withClusterFields(state: MachineState, fields: Partial<ClusterMeta>): MachineState {
   return withCluster(state, { ...state.cluster, ...fields }, []);
 }
 
 /** For a state whose later entries may be lost. */
-export function withoutOutdatedJobs(state: MachineState): MachineState {
+export function afterLostEntries(state: MachineState, wallMs: number): MachineState {
   const changes = unfinishedSnapshots(state.cluster).map((job): Change => ({
     kind: "snapshotJob",
     id: job.id,
     before: job,
     after: undefined,
   }));
-  return withCluster(state, withoutUnfinishedSnapshots(state.cluster), changes);
+  const settings = withHeldDeletions(state.cluster.settings, Math.max(wallMs, state.timeMs));
+  const cluster = { ...withoutUnfinishedSnapshots(state.cluster), settings };
+  return withCluster(state, cluster, [...changes, { kind: "settings" }]);
 }
 
 function withCluster(

@@ -15,7 +15,7 @@ import type { Machine, MachineState } from "../../cluster/machine/machine.js";
 import { pause } from "../../../common/host/pause.js";
 import { settledAt } from "../../state/backend-move.js";
 import { leaseWitnessMs, rewriteEpochGapCount, rewriteGapCount } from "../limits.js";
-import { withClusterFields, withoutOutdatedJobs } from "./edited-state.js";
+import { withClusterFields, afterLostEntries } from "./edited-state.js";
 import { type LogSurvey, planNewLog } from "./log-fences.js";
 import type { LogFollower } from "./log-follower.js";
 import { encodeBatch } from "./log-ring.js";
@@ -168,7 +168,7 @@ function withGap(state: MachineState, { gapCount, marks, wallMs }: Gap): Machine
   const epoch = leader.epoch + rewriteEpochGapCount;
   const isNamed = cluster.clusterUuid !== "";
   return {
-    ...withClusterFields(withoutOutdatedJobs(state), {
+    ...withClusterFields(afterLostEntries(state, wallMs), {
       version,
       ...(isNamed && settledAt("kubernetes")),
     }),

@@ -247,8 +247,22 @@ export class Allocator {
       log.info({ event: "placement-planned", ...stats }, "planned a better placement");
     }
     this.moves.adopt(result, plan, basis);
+    this.#requestPoints(moves);
     this.#isDue = true;
     wake();
+  }
+
+  /** The last response of a node can be older than a scroll that its move would end. */
+  #requestPoints(moves: PlanResult["moves"]): void {
+    const { trackers, clock } = this.#session;
+    const nowMs = clock.monotonicMs();
+    const balancing = moves.filter(({ cause }) => cause !== "must_leave" && cause !== "place");
+    for (const nodeId of new Set(balancing.map(({ fromNode }) => fromNode))) {
+      const tracker = trackers.get(nodeId);
+      if (tracker?.record.engineKind === undefined) continue;
+      tracker.points.awaitResponse(nowMs);
+      tracker.probeAt(nowMs);
+    }
   }
 
   /** Regularly retries some unassigned copies and the planned moves, in case of a missed event. */

@@ -80,6 +80,8 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
       const allowedAtMs = primariesAllowedAtMs(sources.view.state, nodeId);
       return allowedAtMs === 0 ? 0 : Math.max(0, allowedAtMs - sources.controlPlane.nowMs());
     },
+    pointsWaitMs: ({ nodeId, allocationId }) =>
+      trackers.get(nodeId)?.points.waitMs(allocationId, nowMs) ?? 0,
     unfencedUntilMs: (place) => unfencedDelays.untilMs(place),
     disk: (nodeId): DiskStats | undefined => trackers.get(nodeId)?.disk,
     unmeasuredBytes: (nodeId) => trackers.get(nodeId)?.unmeasuredBytes ?? 0,

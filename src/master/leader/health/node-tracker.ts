@@ -20,6 +20,7 @@ import { HeldShards, type Report } from "./held-shards.js";
 import { limits } from "../limits.js";
 import { initialLiveness, type Liveness } from "./liveness.js";
 import { ShardMarks } from "../requests/shard-marks.js";
+import { OpenPoints } from "./open-points.js";
 
 export interface Retry {
   /** Identifies the failed request. Another request for the shard starts without a delay. */
@@ -98,6 +99,7 @@ export class NodeTracker {
   readonly recovering: Set<string> = new Set<string>();
   /** By shard key: the time since which the node has been opening an active copy. */
   readonly #openingSinceMs = new Map<string, number>();
+  readonly points: OpenPoints = new OpenPoints();
   readonly growth: RecoveryGrowth = new RecoveryGrowth();
   /** Time of the next report request for `recovering` shards, and the growing delay after it. */
   pollAtMs: number = Infinity;
@@ -105,6 +107,7 @@ export class NodeTracker {
 
   readonly marks: ShardMarks = new ShardMarks();
   #isReviewRequested = false;
+  #isResponseAwaited = false;
   /**
    * Shards whose requests ended since the pending report was requested, or undefined if no report
    * is pending.
@@ -229,6 +232,13 @@ export class NodeTracker {
     this.probeAt(Math.max(nowMs, this.heldAtMs + this.#reportGapMs));
   }
 
+  /** Requests a probe, after whose response the open shards are checked again. */
+  awaitResponse(nowMs: number): void {
+    this.#isResponseAwaited = true;
+    // A node that has refused a probe gets the next one at the usual time.
+    if (this.liveness.reachable) this.probeAt(nowMs);
+  }
+
   /** Requests a full report, after which all shards are checked, not only the marked ones. */
   requestReview(nowMs: number): void {
     this.#isReviewRequested = true;
@@ -282,6 +292,8 @@ export class NodeTracker {
    * leader notices the end of its process anyway, because the connection closes.
    */
   noteResponse(nowMs: number): void {
+    if (this.#isResponseAwaited) this.markOpen();
+    this.#isResponseAwaited = false;
     if (!hasCapability(this.record, "peer_recovery")) {
       this.#delayProbe(this.nextProbeAtMs + limits.probeIntervalMs);
       return;

@@ -250,6 +250,7 @@ export class Prober {
       nowMs,
     );
     this.#checks.noteStats(tracker, response.stats);
+    tracker.points.noteResponse(response.copiesWithPoints ?? [], nowMs);
     const { coordinationCallAgeMs: ageMs } = response;
     if (ageMs !== undefined) this.#coordinationCalls.note(tracker.record, ageMs);
     if (includeShards) {

@@ -18,6 +18,7 @@ export interface LifecycleHealth {
   readonly blocked: readonly WaitingIndex[];
   /** `wait.untilMs` is the time of the deletion. */
   readonly lateDeletions: readonly WaitingIndex[];
+  readonly heldDeletions: readonly WaitingIndex[];
   readonly paused: readonly WaitingIndex[];
 }
 

@@ -1,7 +1,7 @@
 /** The present wait of each managed index, with the times at which waits end. */
 import type { Clock } from "../../../common/base/clock.js";
 import { TimeQueue } from "../../placement/view/time-queue.js";
-import type { Wait } from "../../state/lifecycle/wait.js";
+import type { Wait, WaitCause } from "../../state/lifecycle/wait.js";
 import type { LifecycleHealth, WaitingIndex } from "./leader-lifecycle.js";
 
 interface Entry {
@@ -10,6 +10,8 @@ interface Entry {
   /** Monotonic time since which the wait has had its cause. */
   readonly sinceMs: number;
 }
+
+const listedCauses: readonly WaitCause[] = ["late_deletion", "held_deletion", "paused"];
 
 export class WaitTable {
   readonly #clock: Clock;
@@ -36,7 +38,7 @@ export class WaitTable {
     const known = this.#entries.get(name);
     const sinceMs = known?.wait.cause === cause ? known.sinceMs : this.#clock.monotonicMs();
     this.#entries.set(name, { policy, wait, sinceMs });
-    if (isBlocked || cause === "late_deletion" || cause === "paused") this.#listed.add(name);
+    if (isBlocked || listedCauses.includes(cause)) this.#listed.add(name);
     else this.#listed.delete(name);
     if (untilMs === undefined) {
       this.#endsAtMs.delete(name);
@@ -64,6 +66,7 @@ export class WaitTable {
     return {
       blocked: listed.filter(({ wait }) => wait.isBlocked),
       lateDeletions: listed.filter(({ wait }) => wait.cause === "late_deletion"),
+      heldDeletions: listed.filter(({ wait }) => wait.cause === "held_deletion"),
       paused: listed.filter(({ wait }) => wait.cause === "paused"),
     };
   }

@@ -16,12 +16,8 @@ import { wire } from "../../../common/net/protocol/load.js";
 import type { OutgoingSecurity } from "../../../common/net/protocol/security.js";
 import type { NodeResponse } from "./data-node.js";
 import type { DataNodeClient } from "./data-node-calls.js";
-import {
-  clientOver,
-  type DataNodeExchanges,
-  failureOf,
-  NodeResponseReader,
-} from "./data-node-wire.js";
+import { clientOver, type DataNodeExchanges, failureOf } from "./data-node-wire.js";
+import { NodeResponseReader } from "./node-response-reader.js";
 import { limits } from "../limits.js";
 
 /** One timer for all calls, because nearly all of them end before their deadline. */

@@ -43,6 +43,7 @@ export const emptyReport: ReportedShard = {
   logTerm: undefined,
   logPosition: undefined,
   indexVersion: undefined,
+  storedShardVersion: undefined,
   diskFormat: undefined,
   convertedDocsCount: undefined,
   conversionProblem: undefined,
@@ -97,6 +98,8 @@ export interface NodeResponse {
   readonly connectionProblems?: readonly NodeConnectionProblem[] | undefined;
   /** Time since the last call of a Go coordination node. Undefined if this process got none. */
   readonly coordinationCallAgeMs?: number | undefined;
+  /** Allocation IDs of the copies with an open scroll or point in time. */
+  readonly copiesWithPoints?: readonly string[] | undefined;
   /** Empty unless the probe requested shards. */
   readonly shards: readonly ReportedShard[];
   /**

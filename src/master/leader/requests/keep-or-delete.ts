@@ -52,6 +52,8 @@ export interface NodeContext {
   readonly isFullOfDeleted: () => boolean;
   /** Returns true if the primary has acknowledged the current record of its shard. */
   readonly isConfirmed: (place: IndexAndShard) => boolean;
+  /** Returns true unless the node has responded since the leader saw the shard's last loss. */
+  readonly isSilentSinceLoss: (place: IndexAndShard) => boolean;
   /** Returns true if one more copy of this size leaves the node below its limits. */
   readonly hasSpaceFor: (copy: ReportedShard) => boolean;
   /** Returns true if this leader has requested the copy, and it ended before it started. */

@@ -11,6 +11,7 @@ import type { HeldShards } from "../health/held-shards.js";
 import type { NodeTracker } from "../health/node-tracker.js";
 import type { Session } from "../session.js";
 import type { NodeContext } from "./keep-or-delete.js";
+import { isSilentSince } from "../health/liveness.js";
 
 export class NodeContexts {
   readonly #abandoned = new AbandonedCopies();
@@ -74,6 +75,7 @@ export class NodeContexts {
       hasUnreadRecord: (indexUuid) => tracker.unreadRecords.has(indexUuid),
       isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
       isConfirmed: (place) => this.#isConfirmed(place),
+      isSilentSinceLoss: (place) => isSilentSince(tracker.liveness, view.lastLossMs(place)),
       hasSpaceFor: ({ sizeBytes }) => this.#hasSpace(tracker, sizeBytes),
     };
   }

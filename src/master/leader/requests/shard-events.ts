@@ -16,6 +16,7 @@ import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js
 import type { Clock, TimerHandle } from "../../../common/base/clock.js";
 import type { Change } from "../../state/changes.js";
 import type { Command } from "../../state/commands.js";
+import type { OutdatedItem } from "../../state/commands/lost-replicas.js";
 
 export interface CleanedItems {
   readonly superseded: (ShardRef & { readonly allocationId: string })[];
@@ -42,6 +43,7 @@ export class ShardEvents {
   readonly #onLost: () => void;
   readonly #started = new Map<string, ShardStartedItem>();
   readonly #failed = new Map<string, ShardFailedItem>();
+  readonly #outdated = new Map<string, OutdatedItem>();
   readonly #cleaned = new Map<string, Map<string, CleanedItem>>();
   readonly #proposedKeys = new Set<string>();
   #pendingStartCommandsCount = 0;
@@ -61,6 +63,11 @@ export class ShardEvents {
     if (!this.#proposedKeys.has(key)) this.#failed.set(key, item);
   }
 
+  outdated(item: OutdatedItem): void {
+    const key = ["outdated", item.indexUuid, item.shard, item.expectedShardVersion].join("/");
+    if (!this.#proposedKeys.has(key)) this.#outdated.set(key, item);
+  }
+
   cleaned(nodeId: string, { superseded, tombstones }: CleanedItems): void {
     const known = this.#cleaned.get(nodeId) ?? new Map<string, CleanedItem>();
     for (const item of [...superseded, ...tombstones]) {
@@ -73,10 +80,14 @@ export class ShardEvents {
 
   /** Proposes the collected events, failures first, because they can free capacity. */
   flush(): void {
-    if (this.#failed.size + this.#started.size + this.#cleaned.size === 0) return;
+    const count = this.#failed.size + this.#outdated.size + this.#started.size + this.#cleaned.size;
+    if (count === 0) return;
     const { epoch } = this.#session;
     for (const [keys, items] of this.#takeBatches(this.#failed)) {
       this.#propose(keys, { kind: "shard.failed", epoch, items });
+    }
+    for (const [keys, items] of this.#takeBatches(this.#outdated)) {
+      this.#propose(keys, { kind: "shard.outdated", epoch, items });
     }
     if (this.#pendingStartCommandsCount === 0) {
       for (const [keys, items] of this.#takeBatches(this.#started)) {

@@ -11,7 +11,7 @@
 import { assertDefined } from "../../../common/base/assert.js";
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
 import { type StoredIndex, storedVersionOf } from "../../state/encoding/stored-index.js";
-import { shardRefOf } from "../../state/indices/shard-copies.js";
+import { shardRefOf, versionedRefOf } from "../../state/indices/shard-copies.js";
 import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
 import {
   type ClusterState,
@@ -48,11 +48,17 @@ import {
 } from "./keep-or-delete.js";
 import { mayUseFormat2 } from "../../state/nodes/disk-formats.js";
 import { startsEmpty } from "../../../common/model/restore-origin.js";
+import { lostReplicas } from "../../state/indices/lost-replicas.js";
+import type { OutdatedItem } from "../../state/commands/lost-replicas.js";
 
 export interface Reconciled {
   readonly shardRequest?: ShardRequest;
   readonly started?: ShardStartedItem;
   readonly failed?: ShardFailedItem;
+  /** The primary can serve once its lost replicas have left the in-sync set. */
+  readonly outdated?: OutdatedItem;
+  /** The lost replicas of the primary stay in-sync until this node responds to a probe. */
+  readonly awaitsResponse?: boolean;
   /** Allocation IDs of superseded (replaced) copies that the node has deleted. */
   readonly cleaned?: readonly string[];
   /** The copy is recovering, so another report is needed. */
@@ -319,8 +325,21 @@ function reconcileActive(
     updateIfNeeded(context, place, { copy, entry }) ?? recordIfNeeded(context, entry, place);
   // After a quick restart, the state has the copy as active while the node still opens it. In an
   // older report, the phase may also be that of a recovery which has ended since.
-  const opening = entry.phase === "initializing" ? { recovering: true, opening: isFresh } : {};
-  return shardRequest === undefined ? opening : { shardRequest, ...opening };
+  const opening: Reconciled =
+    entry.phase === "initializing" ? { recovering: true, opening: isFresh } : {};
+  const lost = opening.opening === true ? {} : reconcileLostReplicas(context, place, copy);
+  return { ...(shardRequest && { shardRequest }), ...opening, ...lost };
+}
+
+/** The primary can have failed together with its replicas, without the leader's knowledge. */
+function reconcileLostReplicas(
+  context: NodeContext,
+  place: IndexAndShard,
+  copy: ShardCopy,
+): Pick<Reconciled, "outdated" | "awaitsResponse"> {
+  if (copy.role !== "primary" || lostReplicas(place.shard).length === 0) return {};
+  if (context.isSilentSinceLoss(place)) return { awaitsResponse: true };
+  return { outdated: versionedRefOf(place) };
 }
 
 /**
@@ -420,7 +439,8 @@ function updateIfNeeded(
     (!primary || entry.shardVersion === shard.version) &&
     entry.primaryTerm === shard.primaryTerm &&
     entry.isPrimary === primary;
-  if (isCurrent) return undefined;
+  // An update lists only assigned peers, so the primary would stop waiting for a lost replica.
+  if (isCurrent || lostReplicas(shard).length > 0) return undefined;
   return {
     kind: "update",
     nodeId: copy.nodeId,

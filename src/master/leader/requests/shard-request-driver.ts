@@ -197,6 +197,8 @@ export class ShardRequestDriver {
     if (reconciled.started !== undefined)
       this.#startGate.started(key, { ...reconciled.started, ...reporter });
     if (reconciled.failed !== undefined) this.#events.failed({ ...reconciled.failed, ...reporter });
+    if (reconciled.outdated !== undefined) this.#events.outdated(reconciled.outdated);
+    if (reconciled.awaitsResponse === true) tracker.awaitResponse(nowMs);
     const place = this.#session.view.place(key);
     for (const allocationId of reconciled.cleaned ?? []) {
       if (place === undefined) continue;

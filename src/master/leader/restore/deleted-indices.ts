@@ -17,6 +17,7 @@ import { limits } from "../limits.js";
 import type { NodeTracker } from "../health/node-tracker.js";
 import type { Session } from "../session.js";
 import { StuckCopies, type StuckCopiesDeps } from "../allocation/stuck-copies.js";
+import { deletionHold } from "../../state/settings/held-deletions.js";
 
 export type DeletedIndicesDeps = StuckCopiesDeps &
   Pick<Session, "controlPlane" | "trackers" | "proposer" | "clock" | "log">;
@@ -177,7 +178,9 @@ export class DeletedIndices {
   }
 
   #expiredOrSurplus(nowMs: number): PurgeBatch {
-    const keepMs = keepDeletedMs(this.#deps.view.state.settings);
+    const { settings, tombstones } = this.#deps.view.state;
+    const keepMs = keepDeletedMs(settings);
+    const heldBeforeMs = deletionHold(settings, this.#deps.controlPlane.nowMs())?.sinceMs ?? 0;
     const purges = new PurgeBatch();
     let shardsLeft = this.#shardsCount;
     for (const [uuid, restorable] of this.#restorable) {
@@ -186,6 +189,7 @@ export class DeletedIndices {
         this.#restorable.size - purges.reasons.size > limits.restorableIndicesCountMax ||
         shardsLeft > limits.restorableShardsCountMax;
       if ((!isDue && !isTooMany) || purges.isFull) break;
+      if (!isTooMany && (tombstones.get(uuid)?.deletedAtMs ?? Infinity) < heldBeforeMs) continue;
       purges.add(uuid, restorable, isDue ? expired : "too many deleted indices are kept");
       shardsLeft -= restorable.shardsCount;
     }

@@ -53,6 +53,7 @@ import type { ReportedShard } from "../requests/data-node.js";
 import { type NodeKinds, restoredIndex } from "./restored-kinds.js";
 import { awaitsRestore } from "../../../common/model/restore-origin.js";
 import { cancelCopy, withSuperseded } from "../../state/indices/shard-copies.js";
+import { sortedDangling } from "../../state/commands/nodes.js";
 
 /** A node that did not respond has no entry. */
 export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
@@ -132,7 +133,7 @@ export function* reconcileRestoredState(
     // reported copies differ from those in the tombstone (the record of the deleted index), the
     // tombstone is dropped, and the copies become dangling instead of being deleted.
     const isChanged = (shard: ShardRecord): boolean =>
-      !isAsRecorded(shard, held.get(keyOf(uuid, shard.number)) ?? []);
+      !isAsRecorded(shard, asAfterDeletion(shard, held.get(keyOf(uuid, shard.number)) ?? []));
     if (tombstone.kept?.shards.some(isChanged) === true) return [];
     const known = withoutHoldersByName(tombstone, hasPeerRecovery);
     return known === undefined ? [] : [[uuid, known] as const];
@@ -142,10 +143,34 @@ export function* reconcileRestoredState(
       ...cluster,
       indices,
       tombstones: PersistentMap.from(tombstones),
+      nodes: withUnknownIndices(cluster, reports, new Set(tombstones.map(([uuid]) => uuid))),
     },
     changedCount: count.changed,
     undecidedCount: count.undecided,
   };
+}
+
+/**
+ * Lists the copies of unknown indices as dangling before any client sees the state. A write could
+ * otherwise take their name before the leader has received its first reports.
+ */
+function withUnknownIndices(
+  { nodes, indices }: ClusterState,
+  reports: ReportsByNode,
+  deletedUuids: ReadonlySet<string>,
+): ClusterState["nodes"] {
+  const uuids = new Set(["", ...deletedUuids, ...[...indices.values()].map(({ uuid }) => uuid)]);
+  let listed = nodes;
+  for (const [nodeId, shards] of reports) {
+    const node = nodes.get(nodeId);
+    const unknown = shards
+      .filter(({ indexUuid }) => !uuids.has(indexUuid))
+      .map(({ indexName, indexUuid, shard }) => ({ indexName, indexUuid, shard }));
+    if (node === undefined || unknown.length === 0) continue;
+    const dangling = sortedDangling([...node.dangling, ...unknown]);
+    listed = listed.set(nodeId, { ...node, dangling });
+  }
+  return listed;
 }
 
 function isUnfinishedRestore({ isPrimary, phase }: NodeCopy): boolean {
@@ -163,6 +188,17 @@ function restartedRestore(
   const others = held.filter(({ allocationId }) => allocationId !== primary?.allocationId);
   const primaryTerm = termAfterGap(chooseCopy(held, shard.primaryTerm).term, nowMs);
   return { ...others.reduce(withSuperseded, waiting), version, primaryTerm };
+}
+
+/**
+ * A restarted copy reports no version until a leader has updated it. But it stores the version
+ * before it acknowledges a write, and an undelete raises it. So an old one proves that no write has
+ * followed an undelete.
+ */
+function asAfterDeletion({ version }: ShardRecord, held: readonly NodeCopy[]): NodeCopy[] {
+  return held.map((copy) =>
+    (copy.storedShardVersion ?? Infinity) <= version ? { ...copy, shardVersion: version } : copy,
+  );
 }
 
 function isAsRecorded(shard: ShardRecord, held: readonly NodeCopy[]): boolean {

@@ -115,6 +115,8 @@ export interface PolicyHealth {
   readonly lagging: { readonly indexName: string; readonly reason: string } | undefined;
   /** Names of the indices without a snapshot. */
   readonly unprotected: readonly string[];
+  /** The expired snapshots, while deletions are held and the repository is listed. */
+  readonly heldNames?: readonly string[];
 }
 
 export interface SnapshotHealth {

@@ -24,6 +24,7 @@ import type { RepositoryManager } from "./repository-manager.js";
 import type { RestoreTests } from "./restore-tests.js";
 import { expiredSnapshots } from "./retention.js";
 import { dueTask, policyTimes } from "./schedule.js";
+import { deletionHold } from "../../state/settings/held-deletions.js";
 
 interface Begun {
   readonly id: string;
@@ -59,7 +60,7 @@ export class PolicyRunner {
     if (manager !== undefined) this.#testIfDue(manager);
     const jobs = jobsOf(this.#context.state, repository);
     if (jobs.some((job) => job.stage !== "deleting" && job.policy === name)) return;
-    const task = dueTask(this.policy, this.#context.wallMs());
+    const task = dueTask(this.policy, this.#context.wallMs(), !this.#isHeld);
     if (task === "creation") this.#request(task, () => this.create());
     else if (task === "deletion") this.#request(task, (run) => this.#delete(run, manager));
     else if (manager !== undefined) this.#addExtraIfNeeded(manager);
@@ -76,7 +77,7 @@ export class PolicyRunner {
     return await this.#begin("creation", indices);
   }
 
-  health(hasReports: boolean): PolicyHealth {
+  health(hasReports: boolean, manager: RepositoryManager | undefined): PolicyHealth {
     const { name, repository, isEnabled } = this.policy;
     const { creation, test } = policyTimes(this.policy);
     return {
@@ -87,7 +88,15 @@ export class PolicyRunner {
       snapshotDueAtMs: creation.successDueAtMs,
       testDueAtMs: test.successDueAtMs,
       ...(this.#protection ?? protectionOf(undefined, [])),
+      ...(this.#isHeld &&
+        manager?.catalog.isLoaded === true && {
+          heldNames: this.#expired(manager).map((snapshot) => snapshot.name),
+        }),
     };
+  }
+
+  get #isHeld(): boolean {
+    return deletionHold(this.#context.state.settings, this.#context.wallMs()) !== undefined;
   }
 
   #select(): Selection {
@@ -149,12 +158,21 @@ export class PolicyRunner {
 
   async #delete(run: PolicyRun, manager: RepositoryManager | undefined): Promise<void> {
     const context = this.#context;
-    const { name: policy, repository, deletion } = this.policy;
+    const { repository } = this.policy;
     if (manager === undefined) throw rejectionError(repositoryNotFound(repository));
     const checkedVersion = context.state.version;
     await manager.catalog.refresh("own");
+    const snapshots = this.#expired(manager)
+      .slice(0, limits.deletionsCountMax)
+      .map(({ id, name }) => ({ id, name }));
+    await context.propose({ kind: "snapshot.delete", repository, snapshots, checkedVersion, run });
+  }
+
+  #expired(manager: RepositoryManager): Pick<ListedSnapshot, "id" | "name">[] {
+    const context = this.#context;
+    const { name: policy, deletion } = this.policy;
     const policies = context.state.snapshotPolicies.sortedValues();
-    const expired = expiredSnapshots(manager.catalog.ownList.snapshots, {
+    return expiredSnapshots(manager.catalog.ownList.snapshots, {
       countMin: 1,
       ...deletion,
       policy,
@@ -168,10 +186,6 @@ export class PolicyRunner {
       ]),
       nowMs: context.wallMs(),
     });
-    const snapshots = expired
-      .slice(0, limits.deletionsCountMax)
-      .map(({ id, name }) => ({ id, name }));
-    await context.propose({ kind: "snapshot.delete", repository, snapshots, checkedVersion, run });
   }
 
   /** Returns the last complete snapshot of each index that has failed in the newest one. */

@@ -33,10 +33,11 @@ export function policyTimes(policy: SnapshotPolicy): PolicyTimes {
 export function dueTask(
   policy: SnapshotPolicy,
   nowMs: number,
+  mayDelete = true,
 ): "creation" | "deletion" | undefined {
   const times = policyTimes(policy);
   const creationMs = times.creation.nextRunAtMs ?? Infinity;
-  const deletionMs = times.deletion.nextRunAtMs ?? Infinity;
+  const deletionMs = (mayDelete ? times.deletion.nextRunAtMs : undefined) ?? Infinity;
   if (Math.min(creationMs, deletionMs) > nowMs) return undefined;
   return creationMs <= deletionMs ? "creation" : "deletion";
 }

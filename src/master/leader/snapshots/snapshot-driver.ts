@@ -178,7 +178,9 @@ export class SnapshotDriver implements LeaderSnapshots {
     const isWarm = this.#context.monotonicMs() >= this.#warmAtMs;
     return {
       repositories: [...this.#managers.values()].map((manager) => manager.health()),
-      policies: [...this.#policies.values()].map((runner) => runner.health(isWarm)),
+      policies: [...this.#policies.values()].map((runner) =>
+        runner.health(isWarm, this.#managers.get(runner.policy.repository)),
+      ),
     };
   }
 

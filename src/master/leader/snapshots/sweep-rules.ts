@@ -18,12 +18,15 @@ import {
   type UnreadableManifest,
   visibleManifest,
 } from "./stored-snapshots.js";
+import type { DeletionHold } from "../../state/settings/held-deletions.js";
 
 export interface SweepTimes {
   /** The time before the listing. */
   readonly nowMs: number;
   readonly keepDeletedMs: number;
   readonly markerLifeMs: number;
+  /** Keeps the snapshots that were deleted before its start, because `keepDeletedMs` can be old. */
+  readonly hold?: DeletionHold | undefined;
 }
 
 export interface SweepInput extends SweepTimes {
@@ -93,8 +96,10 @@ export function interruptedIds({ snapshots, chainFolders }: SweepInput): string[
 }
 
 /** The oldest marker counts, so that no expiry is reverted. Infinity without a marker. */
-function expiryMs({ markersMs }: StoredSnapshot, { keepDeletedMs }: SweepTimes): number {
-  return Math.min(...markersMs) + keepDeletedMs;
+function expiryMs({ markersMs }: StoredSnapshot, { keepDeletedMs, hold }: SweepTimes): number {
+  const deletedAtMs = Math.min(...markersMs);
+  const isHeld = hold !== undefined && deletedAtMs < hold.sinceMs;
+  return isHeld ? Infinity : deletedAtMs + keepDeletedMs;
 }
 
 /** A lower manifest protects its chains, too, because another cluster can restore from it. */

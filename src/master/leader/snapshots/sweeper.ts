@@ -15,6 +15,7 @@ import {
   type SweepInput,
   type SweepTimes,
 } from "./sweep-rules.js";
+import { deletionHold } from "../../state/settings/held-deletions.js";
 
 export class Sweeper {
   readonly task: BackgroundTask;
@@ -129,7 +130,9 @@ export class Sweeper {
   #times(): SweepTimes {
     const { markerLifeMs } = this.#context.tuning;
     const { keepDeletedMs } = this.#link.spec;
-    return { nowMs: this.#context.wallMs(), keepDeletedMs, markerLifeMs };
+    const nowMs = this.#context.wallMs();
+    const hold = deletionHold(this.#context.state.settings, nowMs);
+    return { nowMs, keepDeletedMs, markerLifeMs, hold };
   }
 
   /** No leader has sent an order for a waiting snapshot. */

@@ -7,7 +7,12 @@
  */
 import { assert } from "../../../common/base/assert.js";
 import { copyInSlot, versionedRefOf } from "../../state/indices/shard-copies.js";
-import { hasCapability, type NodeRecord, type ShardCopy } from "../../../common/model/model.js";
+import {
+  hasCapability,
+  type NodeRecord,
+  type ShardCopy,
+  primaryOf,
+} from "../../../common/model/model.js";
 import { shardKey } from "../view/cluster-view.js";
 import { decideBalance, decideNode, decideRebalance, decideRemain } from "../rules/decider.js";
 import { decidePrimaryOn } from "../rules/coordination.js";
@@ -70,7 +75,7 @@ export class DesiredMoves {
   #isStuck = false;
   #hasUncheckedSteps = false;
   #queues: readonly StepQueue[] = [];
-  /** Steps that wait for Go coordination nodes, by shard key and slot. */
+  /** Steps that wait for Go coordination nodes or for open scrolls, by shard key and slot. */
   readonly #delayed = new Map<string, DesiredMove>();
   /** Monotonic time at which the first of these waits ends. */
   #delayedUntilMs = Infinity;
@@ -343,10 +348,18 @@ export class DesiredMoves {
   }
 }
 
-/** Delays a step that would make the copy a primary that Go coordination nodes cannot reach. */
-export function decideMoveDelay({ copy, leaderStats }: CopyQuestion, move: DesiredMove): Decision {
-  const movesPrimary = copy.role === (move.kind === "swap" ? "replica" : "primary");
-  return movesPrimary ? decidePrimaryOn(leaderStats, move.toNode) : yes;
+/**
+ * Delays a step that would make the copy a primary that Go coordination nodes cannot reach, or that
+ * would end the open scrolls of the primary only for balance.
+ */
+export function decideMoveDelay(question: CopyQuestion, move: DesiredMove): Decision {
+  const { copy, shard, leaderStats } = question;
+  if (copy.role !== (move.kind === "swap" ? "replica" : "primary")) return yes;
+  const primary = move.cause === "must_leave" ? undefined : primaryOf(shard);
+  const waitMs = (primary && leaderStats.pointsWaitMs?.(primary)) ?? 0;
+  if (waitMs === 0) return decidePrimaryOn(leaderStats, move.toNode);
+  const text = "waiting for the open scrolls, points in time and changes by query of the primary";
+  return { verdict: "throttle", code: "open_points", text, atMs: leaderStats.nowMs + waitMs };
 }
 
 function copyKey({ indexName, shard, slot }: CopyRef): string {

@@ -6,7 +6,12 @@
  * role and may leave the choice of the node to the master.
  */
 import { counted } from "../../../common/base/counted.js";
-import { activePrimary, copyInSlot, versionedRefOf } from "../../state/indices/shard-copies.js";
+import {
+  activePrimary,
+  copyInSlot,
+  versionedRefOf,
+  shardRefOf,
+} from "../../state/indices/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { allAnswers, decideCopy, decideNode, isOn } from "../rules/decider.js";
 import { decidePrimaryOn } from "../rules/coordination.js";
@@ -201,6 +206,8 @@ export class OperatorRequestChecker {
     const answers = allAnswers({ ...context, copy, node });
     const rejection = mandatoryRejection(answers, kind);
     if (rejection !== undefined) return refused(request, rejection.text, answers);
+    const lack = kind === "stalePrimary" ? filesProblem(context, nodeId) : undefined;
+    if (lack !== undefined) return refused(request, lack, answers);
     loads.place({ nodeId, indexName: index.name, key, primary: true, empty: true });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
     const assignment = { ...versionedRefOf(context), ...target, ...knownTermField(context) };
@@ -217,6 +224,23 @@ export class OperatorRequestChecker {
     const dangling = view.state.nodes.get(nodeId)?.dangling ?? [];
     return dangling.some((one) => one.indexUuid === index.uuid && one.shard === shard.number);
   }
+}
+
+/** Without the files, the node would reject the order after the command has succeeded. */
+function filesProblem(context: RequestContext, nodeId: string): string | undefined {
+  const { view, leaderStats, index, shard } = context;
+  const hasFiles = (id: string): boolean | undefined =>
+    leaderStats.hasFiles?.(id, shardRefOf(index, shard));
+  if (!shard.everStarted || hasFiles(nodeId) !== false) return undefined;
+  const running = view.dataNodes.map((node) => node.nodeId).filter((id) => hasFiles(id) === true);
+  const away = [...shard.copies, ...shard.superseded]
+    .map((copy) => copy.nodeId)
+    .filter((id) => id !== "" && hasFiles(id) === undefined);
+  return [
+    `node ${nodeId} has no files of the shard`,
+    running.length === 0 ? "no running node has any" : `they are on ${running.join(", ")}`,
+    ...(away.length === 0 ? [] : [`start ${[...new Set(away)].join(" or ")}, which had them`]),
+  ].join("; ");
 }
 
 /**

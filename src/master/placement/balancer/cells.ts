@@ -17,6 +17,7 @@ import {
 import { prefersLastNode } from "../../state/nodes/mass-loss.js";
 import { willBePrimary } from "../view/cluster-view.js";
 import type { FeedItem } from "./planner-port.js";
+import { isLostReplica } from "../../state/indices/lost-replicas.js";
 
 /**
  * Integers per cell. The constants that end in `At` are the offsets of these integers within a
@@ -77,7 +78,7 @@ function cellsCount(shard: ShardRecord): number {
 function flagsOf(shard: ShardRecord, copy: ShardCopy): number {
   let flags: number = stateFlags[copy.state];
   if (willBePrimary(shard, copy)) flags |= cellBits.primary;
-  if (copy.allocationId !== "" && shard.inSync.includes(copy.allocationId)) {
+  if (shard.inSync.includes(copy.allocationId) && !isLostReplica(shard, copy)) {
     flags |= cellBits.inSync;
   }
   if (prefersLastNode(copy)) flags |= cellBits.returning;

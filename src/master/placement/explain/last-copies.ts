@@ -23,6 +23,7 @@ import {
 import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
+import { withOutdated } from "../../state/indices/lost-replicas.js";
 
 export interface Outage {
   readonly nodeIds: ReadonlySet<string>;
@@ -252,8 +253,12 @@ export function activeCopies({ copies, inSync }: ShardRecord): ShardCopy[] {
   return copies.filter((copy) => isActive(copy) && inSync.includes(copy.allocationId));
 }
 
-/** An unassigned copy does not count if its node has returned without it. */
-export function completeHolders({ copies, inSync }: ShardRecord): string[] {
+/**
+ * An unassigned copy does not count if its node has returned without it, or if another copy is
+ * active, because that one can accept a write at any moment.
+ */
+export function completeHolders(shard: ShardRecord): string[] {
+  const { copies, inSync } = shard.copies.some(isActive) ? withOutdated(shard) : shard;
   return copies
     .filter((copy) => inSync.includes(copy.allocationId))
     .filter((copy) => copy.state !== "UNASSIGNED" || copy.reason !== "copy_missing")

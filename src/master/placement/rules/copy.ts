@@ -23,6 +23,7 @@ import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { Loads } from "../view/loads.js";
 import { yes, type CopyQuestion, type Decision } from "./decision.js";
+import { isLostReplica, lostReplicas } from "../../state/indices/lost-replicas.js";
 
 const allowRebalance = clusterSettings.allowRebalance.key;
 const maxRetries = indexSettings.maxRetries.key;
@@ -32,17 +33,27 @@ const delayedTimeout = indexSettings.delayedTimeout.key;
  * A replica waits for an active primary, from which it is copied. A primary that was started before
  * is never created empty: it waits for a node that has an in-sync copy.
  */
-export function decideRecoverable({ copy, shard }: CopyQuestion): Decision {
+export function decideRecoverable(question: CopyQuestion): Decision {
+  const { copy, shard, view, leaderStats } = question;
   if (copy.role === "primary") {
     if (!shard.everStarted || copy.state !== "UNASSIGNED") return yes;
+    const nodeIds = [copy, ...lostReplicas(shard)].map(({ nodeId }) => nodeId);
     const text =
       copy.nodeId === ""
         ? "no copy is known to have all documents"
-        : `waiting for a node with an in-sync copy, last seen on ${copy.nodeId}`;
+        : `waiting for a node with an in-sync copy, last seen on ${nodeIds.join(" and ")}`;
     return { verdict: "no", code: "no_valid_copy", text };
   }
-  if (activePrimary(shard) !== undefined) return yes;
-  return { verdict: "no", code: "primary_inactive", text: "waiting for the primary to start" };
+  const primary = activePrimary(shard);
+  if (primary === undefined)
+    return { verdict: "no", code: "primary_inactive", text: "waiting for the primary to start" };
+  // A new copy would take the place of this one in the in-sync set.
+  const isKept =
+    isLostReplica(shard, copy) &&
+    leaderStats.isSilentSince?.(primary.nodeId, view.lastLossMs(question)) === true;
+  if (!isKept) return yes;
+  const text = `waiting until ${primary.nodeId}, which has the primary, responds or is lost`;
+  return { verdict: "no", code: "primary_inactive", text };
 }
 
 export function decideEnable({ view, index, copy, shard }: CopyQuestion): Decision {

@@ -49,8 +49,8 @@ export interface RuleCodes {
 
 export type RuleName = keyof RuleCodes;
 
-/** Reason for a decision. `moved_recently` applies only to planned moves (workload.ts). */
-export type DeciderCode = "ok" | "moved_recently" | RuleCodes[RuleName];
+/** Reason for a decision. `moved_recently` and `open_points` apply only to planned moves. */
+export type DeciderCode = "ok" | "moved_recently" | "open_points" | RuleCodes[RuleName];
 
 /**
  * From best to worst. `not_preferred`: yes, if no other node is better. `throttle`: yes, but later.

@@ -20,6 +20,7 @@ import {
   type ShardRecord,
   type Tombstone,
   type UnassignedCopy,
+  isActive,
 } from "../../../common/model/model.js";
 import { copyInSlot } from "../../state/indices/shard-copies.js";
 import { indexIntents, type IntentIndex } from "./intent-index.js";
@@ -32,6 +33,7 @@ import {
   NodeReservations,
   type Urgency,
 } from "./pending-shards.js";
+import { lostReplicas } from "../../state/indices/lost-replicas.js";
 
 /** Returns `index/shard`, which is unique because index names contain no slash. */
 export function shardKey(indexName: string, shard: number): string {
@@ -283,6 +285,12 @@ export class ClusterView {
    */
   unassignedSinceMs(key: string, slot: number): number {
     return this.#observationsOf(key)?.get(slot)?.atMs ?? this.#topologyAtMs;
+  }
+
+  /** Like {@link unassignedSinceMs}, for the last of the lost replicas that are still in-sync. */
+  lastLossMs({ index, shard }: IndexAndShard): number {
+    const key = shardKey(index.name, shard.number);
+    return Math.max(...lostReplicas(shard).map(({ slot }) => this.unassignedSinceMs(key, slot)));
   }
 
   /** Updates the view to the next state version, at `nowMs` on the leader's monotonic clock. */
@@ -554,13 +562,14 @@ function affectsPlacement(before: NodeRecord | undefined, after: NodeRecord | un
 }
 
 /**
- * Returns 0 (most urgent) if the primary is unassigned, or else the number of in-sync copies,
+ * Returns 0 (most urgent) if the primary is unassigned, or else the number of active copies,
  * limited to the range from 1 to 3.
  */
 function urgencyOf(shard: ShardRecord): Urgency {
   if (primaryOf(shard)?.state === "UNASSIGNED") return 0;
-  if (shard.inSync.length >= 3) return 3;
-  return shard.inSync.length === 2 ? 2 : 1;
+  const activeCount = shard.copies.filter(isActive).length;
+  if (activeCount >= 3) return 3;
+  return activeCount === 2 ? 2 : 1;
 }
 
 function emptyLoad(): NodeLoad {

@@ -94,6 +94,8 @@ export interface NodeReportedCopy {
    * node stores no such records.
    */
   readonly indexVersion?: number | undefined;
+  /** Reported by a restarted copy: it has acknowledged no write under a later shard version. */
+  readonly storedShardVersion?: number | undefined;
   /** During a restore: the applied and the total bytes, as the repository stores them. */
   readonly restoredBytes?: number | undefined;
   readonly restoreTotalBytes?: number | undefined;
@@ -213,6 +215,8 @@ export interface LeaderStats {
   readonly copiesOn?: (nodeId: string, shard: ShardRef) => readonly NodeReportedCopy[] | undefined;
   /** Returns the time until Go coordination nodes reach the node, or 0 if they do or none exist. */
   readonly primaryWaitMs?: (nodeId: string) => number;
+  /** Returns the time for which open scrolls delay a move of the copy for balance, or 0. */
+  readonly pointsWaitMs?: (copy: { nodeId: string; allocationId: string }) => number;
   /** Returns the size of the node's files of deleted indices, which a purge would free. */
   readonly deletedBytes?: (nodeId: string) => number;
   /** Returns the size of the copies that the node has received since it reported its disk usage. */

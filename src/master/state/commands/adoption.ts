@@ -5,9 +5,9 @@
 import { assertDefined } from "../../../common/base/assert.js";
 import { counted } from "../../../common/base/counted.js";
 import { ownValue } from "../../../common/base/own-value.js";
-import { sortedNumbers } from "../../../common/base/sorted.js";
+import { sortedNumbers, sortedRecord } from "../../../common/base/sorted.js";
 import { list, natural, object, optional, record, string } from "../../../common/model/codec.js";
-import { findLiveDataNode, noShard, shardRejection, sortedRecord, type Draft } from "../draft.js";
+import { findLiveDataNode, noShard, shardRejection, type Draft } from "../draft.js";
 import { engineKindField, otherKindText, type WithEngineKind } from "../nodes/engine-kind.js";
 import { limits } from "../../../common/model/limits.js";
 import {

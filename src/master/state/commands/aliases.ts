@@ -6,7 +6,7 @@ import { counted } from "../../../common/base/counted.js";
 import { ownValue } from "../../../common/base/own-value.js";
 import type { Steps } from "../../../common/base/steps.js";
 import { boolean, list, oneOf, optional, string, union } from "../../../common/model/codec.js";
-import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
+import { deleteBlock, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { recordAliasMoves } from "../indices/rollover-records.js";
 import { limits } from "../../../common/model/limits.js";
@@ -37,6 +37,7 @@ import { isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import type { GivenAlias } from "../indices/requested-aliases.js";
 import { streamAliasProblem, streamWriterProblem } from "../streams/stream-checks.js";
+import { sortedRecord } from "../../../common/base/sorted.js";
 
 /** Names contain no wildcards: callers have already resolved them. */
 export type AliasAction =

@@ -18,6 +18,7 @@ import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { unfinishedSnapshots } from "../snapshots/outdated-jobs.js";
+import { withHeldDeletions } from "../settings/held-deletions.js";
 
 /** Sets the cluster's name and UUID, and is proposed by the first leader. */
 export interface ClusterInit {
@@ -157,6 +158,8 @@ function applyMoveStep(draft: Draft, { event }: ClusterMoveStep): CommandResult 
   const losesData = event.step === "reopen" && before.backendMove?.acceptsDataLoss === true;
   if (losesData && isEnabled(before, "skippedVersions"))
     draft.skipVersions(lostVersionsCount({ version, nowMs: context.nowMs }));
+  if (losesData && isEnabled(before, "heldDeletions"))
+    draft.setSettings(withHeldDeletions(before.settings, context.nowMs), before.settingsHistory);
   for (const { id } of losesData ? unfinishedSnapshots(before) : [])
     draft.setSnapshotJob(id, undefined);
   return done();

@@ -24,7 +24,6 @@ import {
   findLiveDataNode,
   patchRecord,
   preconditionFields,
-  sortedRecord,
   staleEpoch,
   type Draft,
   type IndexTarget,
@@ -109,6 +108,7 @@ import {
   streamWriterProblem,
 } from "../streams/stream-checks.js";
 import { withReplicas } from "../indices/replica-count.js";
+import { sortedRecord } from "../../../common/base/sorted.js";
 
 export interface NewIndex {
   readonly name: string;

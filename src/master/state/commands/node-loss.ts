@@ -4,11 +4,18 @@ import { isRemoved } from "../nodes/absence.js";
 import type { Draft } from "../draft.js";
 import { engineKindField, engineText } from "../nodes/engine-kind.js";
 import { isFailedByPrimary } from "../nodes/shards-by-node.js";
-import { isActive, type NodeRecord, type ShardRecord } from "../../../common/model/model.js";
+import {
+  isActive,
+  type NodeRecord,
+  type ShardRecord,
+  hasCapability,
+  type ShardCopy,
+} from "../../../common/model/model.js";
 import type { Absence, NodeAttributes } from "../../../common/model/node-facts.js";
 import { type Cause, loseCopy, lossSteps, withCopy } from "../indices/shard-copies.js";
 import { isEnabled } from "../versions.js";
 import { hasFormat2, lacksFormatOf, olderFormatText } from "../nodes/disk-formats.js";
+import { withOutdated } from "../indices/lost-replicas.js";
 
 const noAttributes: NodeAttributes = {
   storageTier: "",
@@ -54,10 +61,33 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
     const shard = isRecorded ? withFailuresAsLosses(before, nodeId, loss.nowMs) : before;
     const copy = shard.copies.find((one) => one.state !== "UNASSIGNED" && one.nodeId === nodeId);
     if (copy !== undefined) {
-      const after = loseCopy(shard, copy, loss);
+      const lost = loseCopy(shard, copy, loss);
+      const after = staysInSync(draft, shard, copy) ? { ...lost, inSync: shard.inSync } : lost;
       const steps = lossSteps("lost", copy, shard, after);
       draft.setShard(indexName, after, { steps, cause: departure.history });
     } else if (shard !== before) draft.setShard(indexName, shard);
+  }
+}
+
+/** See indices/lost-replicas.ts. */
+function staysInSync({ before }: Draft, shard: ShardRecord, copy: ShardCopy): boolean {
+  if (copy.state !== "STARTED" || !isEnabled(before, "lostReplicas")) return false;
+  return shard.copies.filter(isActive).every(({ nodeId }) => {
+    const node = before.nodes.get(nodeId);
+    return node !== undefined && hasCapability(node, "peer_recovery");
+  });
+}
+
+/** For a node that has registered without `peer_recovery`, and so waits for no UpdateShard. */
+export function outdateLostPeers(draft: Draft, former: NodeRecord): void {
+  if (!hasCapability(former, "peer_recovery")) return;
+  const { nodeId } = former;
+  for (const { indexName, shard: number } of draft.heldBy(nodeId)) {
+    const shard = draft.index(indexName)?.shards[number];
+    assert(shard !== undefined, "heldBy lists only existing shards");
+    const isServed = shard.copies.some((copy) => copy.nodeId === nodeId && isActive(copy));
+    const after = isServed ? withOutdated(shard) : shard;
+    if (after !== shard) draft.setShard(indexName, after);
   }
 }
 

@@ -3,10 +3,10 @@
  * (shards on their disks that the cluster state does not know). The code that proposes these
  * commands decides whether a node may use an ID or address, and when a node counts as lost.
  */
-import { sortedStrings } from "../../../common/base/sorted.js";
+import { sortedStrings, sortedRecord } from "../../../common/base/sorted.js";
 import { integer, list, natural, optional, string } from "../../../common/model/codec.js";
 import { arrivalOf, endsAddressChange, isLaterCall } from "../nodes/coordination-nodes.js";
-import { inEpoch, sortedRecord, type Draft } from "../draft.js";
+import { inEpoch, type Draft } from "../draft.js";
 import { engineKindField } from "../nodes/engine-kind.js";
 import { limits } from "../../../common/model/limits.js";
 import {
@@ -41,7 +41,14 @@ import {
 } from "../validation.js";
 import { introducedBy, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
-import { endAbsence, forgetNode, leave, loseCopiesOfOtherKinds, markRemoved } from "./node-loss.js";
+import {
+  endAbsence,
+  forgetNode,
+  leave,
+  loseCopiesOfOtherKinds,
+  markRemoved,
+  outdateLostPeers,
+} from "./node-loss.js";
 import { hasFormat2 } from "../nodes/disk-formats.js";
 
 /**
@@ -268,6 +275,8 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
   if (known !== undefined && readsLess(known, command)) {
     loseCopiesOfOtherKinds(draft, command);
   }
+  if (known !== undefined && !command.capabilities.includes("peer_recovery"))
+    outdateLostPeers(draft, known);
   endAbsence(draft, command.nodeId);
   return done();
 }
@@ -369,7 +378,7 @@ function isSameShard(a: DanglingShard, b: DanglingShard | undefined): boolean {
   return b !== undefined && compareDangling(a, b) === 0;
 }
 
-function sortedDangling(dangling: readonly DanglingShard[]): readonly DanglingShard[] {
+export function sortedDangling(dangling: readonly DanglingShard[]): readonly DanglingShard[] {
   const sorted = [...dangling].sort(compareDangling);
   const unique = sorted.filter((shard, at) => !isSameShard(shard, sorted[at - 1]));
   return unique.slice(0, limits.danglingShardsPerNodeMax);

@@ -26,6 +26,7 @@ import { declaredMappings } from "../mappings/guess-marks.js";
 import { pausedLifecycle } from "../../../common/model/index-lifecycle.js";
 import { policiesGate } from "../policies/policy-checks.js";
 import { indexSettings } from "../../../common/model/settings-table.js";
+import { gainsWrites } from "../policies/write-index.js";
 
 export interface IndexReconcile {
   readonly kind: "index.reconcile";
@@ -40,7 +41,10 @@ export interface IndexReconcile {
   /** Omitted if the mapping is the same. */
   readonly mappings?: Mappings;
   readonly formats?: IndexFormats;
-  /** True if the record on the node has a paused policy, for example after an undelete. */
+  /**
+   * True if the record on the node has a paused policy, for example after an undelete, or if it
+   * can be a write index where the state has none.
+   */
   readonly wasPaused?: true;
   readonly changes: readonly IndexProperty[];
 }
@@ -85,6 +89,7 @@ export function storableRecord(state: Versioned, stored: StoredIndex): StoredInd
 
 export function reconcileCommand(index: IndexMetadata, stored: StoredIndex): IndexReconcile {
   const isSameMapping = mappingJsonOf(index) === mappingJsonOf(stored.index);
+  const isSaved = stored.index.lifecycle?.paused ?? gainsWrites(index, stored.index);
   return {
     kind: "index.reconcile",
     name: index.name,
@@ -93,7 +98,7 @@ export function reconcileCommand(index: IndexMetadata, stored: StoredIndex): Ind
     storedVersion: storedVersionOf(stored),
     ...(!isSameMapping && { mappings: stored.index.mappings }),
     ...(stored.index.formats && { formats: stored.index.formats }),
-    ...(index.lifecycle && stored.index.lifecycle?.paused && { wasPaused: true }),
+    ...(index.lifecycle && isSaved && { wasPaused: true }),
     changes: lostChanges(index, stored),
   };
 }

@@ -4,7 +4,7 @@
  */
 import { assertDefined } from "../../../common/base/assert.js";
 import { object, optional, record, string, type Codec } from "../../../common/model/codec.js";
-import { type Draft, sortedRecord } from "../draft.js";
+import type { Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { withRolloverRecord } from "../indices/rollover-records.js";
 import { limits } from "../../../common/model/limits.js";
@@ -13,6 +13,7 @@ import { rejection, type Rejection } from "../outcome.js";
 import type { RolloverRecord } from "../../../common/model/rollover-record.js";
 import { recordProblem, wordProblem } from "../validation.js";
 import { optionsOf, recordedOptions, type NamedAliases } from "./aliases.js";
+import { sortedRecord } from "../../../common/base/sorted.js";
 
 export interface Rollover {
   readonly alias: string;

@@ -4,7 +4,7 @@
  */
 import { counted } from "../../../common/base/counted.js";
 import { ownValue } from "../../../common/base/own-value.js";
-import { sortedNumbers, sortedStrings } from "../../../common/base/sorted.js";
+import { sortedNumbers, sortedStrings, sortedRecord } from "../../../common/base/sorted.js";
 import { clusterSettingProblem, clusterSettingsConflict } from "../settings/allocation-settings.js";
 import {
   natural,
@@ -14,7 +14,7 @@ import {
   string,
   stringOrNull,
 } from "../../../common/model/codec.js";
-import { patchRecord, sortedRecord, type Draft } from "../draft.js";
+import { patchRecord, type Draft } from "../draft.js";
 import { limits } from "../../../common/model/limits.js";
 import type { ClusterState } from "../../../common/model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";

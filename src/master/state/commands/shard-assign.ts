@@ -86,6 +86,7 @@ import type { CommandTable } from "./definition.js";
 import { lacksFormatOf, olderFormatText } from "../nodes/disk-formats.js";
 import { bindToEngine } from "./index-formats.js";
 import { awaitsRestore } from "../../../common/model/restore-origin.js";
+import { withOutdated } from "../indices/lost-replicas.js";
 
 export interface NewCopyPlace {
   readonly shard: number;
@@ -399,7 +400,9 @@ function decideResume(subject: Subject, copy: ShardCopy): Decided {
   }
   const why = targetNodeProblem(subject, { nodeId: copy.nodeId });
   if (why !== undefined) return why;
-  const after = resumeCopy(shard, copy);
+  const resumed = resumeCopy(shard, copy);
+  const awaitsPeers = hasCapabilityNow(subject.draft, copy.nodeId, "peer_recovery");
+  const after = awaitsPeers ? resumed : withOutdated(resumed);
   return { shard: after, steps: [stepTo("resumed", copy, ""), ...promotionSteps(shard, after)] };
 }
 

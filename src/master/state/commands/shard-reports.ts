@@ -80,6 +80,7 @@ import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { isEnabled } from "../versions.js";
 import { awaitsRestore } from "../../../common/model/restore-origin.js";
+import { withOutdated } from "../indices/lost-replicas.js";
 
 /** A report is rejected unless its sender is the process that last registered with this node ID. */
 export interface ReportingProcess {
@@ -386,11 +387,8 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
     if (reason === "primary_failed") return accepted;
     return rejected(noAllocation(index, shard, allocationId));
   }
-  const cause = failureCause(copy, item);
   if (copy.state === "UNASSIGNED") {
-    const changed = missingOnReturn(shard, copy, item);
-    if (changed === undefined) return accepted;
-    draft.setShard(index.name, changed, { steps: [stepFrom("lost", copy)], cause });
+    failUnassigned(draft, found, copy, item);
     return accepted;
   }
   if (!isLegal(copy, reason)) {
@@ -403,8 +401,24 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
   const loss = { reason, nowMs: draft.context.nowMs, detail: item.detail };
   const after = loseCopy(shard, copy, loss);
   const steps = lossSteps(reason === "copy_missing" ? "lost" : "failed", copy, shard, after);
-  draft.setShard(index.name, after, { steps, cause });
+  draft.setShard(index.name, after, { steps, cause: failureCause(copy, item) });
   return accepted;
+}
+
+function failUnassigned(
+  draft: Draft,
+  { index, shard }: { readonly index: IndexRecord; readonly shard: ShardRecord },
+  copy: UnassignedCopy,
+  item: ShardFailedItem,
+): void {
+  if (item.reason === "primary_failed") {
+    const after = withOutdated(shard, [copy]);
+    if (after !== shard) draft.setShard(index.name, after);
+    return;
+  }
+  const changed = missingOnReturn(shard, copy, item);
+  const history = { steps: [stepFrom("lost", copy)], cause: failureCause(copy, item) };
+  if (changed !== undefined) draft.setShard(index.name, changed, history);
 }
 
 function isCurrentPrimary(shard: ShardRecord, by: ShardFailedItem["byPrimary"]): boolean {

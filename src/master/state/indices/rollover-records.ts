@@ -1,8 +1,8 @@
 /** Records the time at which an index stopped receiving the writes of an alias. */
 import { ownValue } from "../../../common/base/own-value.js";
-import { compareStrings } from "../../../common/base/sorted.js";
+import { compareStrings, sortedRecord } from "../../../common/base/sorted.js";
 import type { Steps } from "../../../common/base/steps.js";
-import { type Draft, sortedRecord } from "../draft.js";
+import type { Draft } from "../draft.js";
 import { limits } from "../../../common/model/limits.js";
 import type { IndexRecord } from "../../../common/model/model.js";
 import type { RolloverRecord } from "../../../common/model/rollover-record.js";

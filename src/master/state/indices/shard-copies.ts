@@ -32,6 +32,7 @@ import {
   type UnassignedCopy,
   type UnassignedReason,
 } from "../../../common/model/model.js";
+import { withOutdated } from "./lost-replicas.js";
 
 /** `absent` is the stage before a copy is created and after it is removed. */
 export const copyStages = [
@@ -273,7 +274,7 @@ export function withCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
 
 /** Removes a copy and records it as superseded. The copy must not be the last in-sync copy. */
 export function withoutCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
-  const dropped = dropInSync(shard, copy.allocationId);
+  const dropped = dropInSync(withOutdated(shard, [copy]), copy.allocationId);
   const copies = dropped.copies.filter((other) => other.slot !== copy.slot);
   return withSuperseded({ ...dropped, copies }, copy);
 }
@@ -325,8 +326,8 @@ export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy)
 }
 
 /**
- * Assigns a new primary although all in-sync copies are lost. The lost copies stay in-sync until
- * the new primary starts, and the new primary's field `former` records the lost primary.
+ * Assigns a new primary although all in-sync copies are lost. Only the lost primary stays in-sync
+ * until the new one starts, and the new primary's field `former` records it.
  *
  * Replicas that were being copied from the lost primary are cancelled, because they may have
  * documents that the new one lacks. If the new primary uses the existing files of its node, the
@@ -341,7 +342,8 @@ export function forcePrimary(shard: ShardRecord, old: UnassignedCopy, to: NewCop
     to.source === "stale"
       ? shard.superseded.filter((one) => one.nodeId !== to.nodeId)
       : shard.superseded;
-  const forced = { ...withCopy(shard, copy), superseded, primaryTerm: shard.primaryTerm + 1 };
+  const primaryTerm = shard.primaryTerm + 1;
+  const forced = { ...withCopy(withOutdated(shard), copy), superseded, primaryTerm };
   return initializingReplicas(shard).reduce(
     (rest, replica) => cancelCopy(rest, replica, to.sinceMs),
     forced,

@@ -11,6 +11,7 @@ import { deletionBlock } from "../settings/protections.js";
 import { clusterSettings, settingValue } from "../../../common/model/settings-table.js";
 import { type NodeKind, nodeKindOf } from "./support.js";
 import type { IndexSizes } from "./timeline.js";
+import { type DeletionHold, deletionHold } from "../settings/held-deletions.js";
 
 export interface ReportedFacts {
   /** Undefined if unknown. */
@@ -38,6 +39,7 @@ export interface Facts extends ReportedFacts {
   /** The stream or alias whose write index this is. */
   readonly writeAlias: string | undefined;
   readonly deleteBlock: Rejection | undefined;
+  readonly holdAt: (nowMs: number) => DeletionHold | undefined;
   /** Both are functions, because they are slow and few decisions need them. */
   readonly rolloverTarget: () => RolloverTarget | undefined;
   readonly moves: () => Moves;
@@ -54,6 +56,7 @@ export function factsOf(state: ClusterState, index: IndexRecord, reported: Repor
     nodeKind: nodeKindOf(state, index),
     writeAlias: writeAliasOf(state, index),
     deleteBlock: deleteBlock(state, index) ?? deletionBlock(state),
+    holdAt: (nowMs) => deletionHold(state.settings, nowMs),
     rolloverTarget: () => rolloverTargetOf(state, index),
     moves: () => movesOf(state, index),
     assumed: [],

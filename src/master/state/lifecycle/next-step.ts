@@ -4,11 +4,12 @@
  */
 import { assertDefined } from "../../../common/base/assert.js";
 import { mayLoseReplicas } from "../indices/replica-expansion.js";
-import type {
-  Action,
-  Condition,
-  LifecyclePolicy,
-  StateSpec,
+import {
+  type Action,
+  type Condition,
+  type LifecyclePolicy,
+  type StateSpec,
+  stateNamed,
 } from "../../../common/model/lifecycle-policy.js";
 import type { IndexRecord } from "../../../common/model/model.js";
 import { stopsWrites } from "../policies/actions.js";
@@ -23,7 +24,13 @@ import {
   subjectOf,
 } from "./conditions.js";
 import type { Facts } from "./facts.js";
-import { announcementEndMs, comingDeletion, isLate, raisedAges } from "./late-deletion.js";
+import {
+  announcementEndMs,
+  comingDeletion,
+  isLate,
+  raisedAges,
+  type Deletion,
+} from "./late-deletion.js";
 import { isSizeCondition, unsupportedAction, unsupportedCondition } from "./support.js";
 import type { Wait } from "./wait.js";
 import * as waits from "./waits.js";
@@ -156,13 +163,23 @@ function decideTransition(subject: Subject, state: StateSpec): Decision {
   if (deletion === undefined) return step;
   const ages = raisedAges(subject, due.condition);
   if (ages.length > 0) return awaitConditions(subject, ages);
-  if (!isLate(subject, deletion)) return step;
+  return awaitDeletion(subject, deletion, due.to) ?? step;
+}
+
+/** The index waits before the transition, so that a corrected policy saves it. */
+function awaitDeletion(subject: Subject, deletion: Deletion, to: string): Decision | undefined {
+  const { policy, index, facts, nowMs } = subject;
+  const hold = facts.holdAt(nowMs);
+  // Other actions, such as a snapshot, continue while deletions are held.
+  const isHeld = hold !== undefined && stateNamed(policy, to)?.actions[0]?.kind === "delete";
+  if (!isHeld && !isLate(subject, deletion)) return undefined;
   // A deletion that cannot happen is not announced.
-  const obstacle = deletion.state === due.to ? obstacleOf(subject, { kind: "delete" }) : undefined;
+  const obstacle = deletion.state === to ? obstacleOf(subject, { kind: "delete" }) : undefined;
   if (obstacle !== undefined) return waiting(obstacle);
+  if (hold !== undefined) return isHeld ? waiting(waits.heldDeletionWait(hold.untilMs)) : undefined;
   const endMs = announcementEndMs(subject);
   if (endMs === undefined) return { kind: "announce" };
-  return subject.nowMs < endMs ? waiting(waits.lateDeletionWait(subject.index, endMs)) : step;
+  return nowMs < endMs ? waiting(waits.lateDeletionWait(index, endMs)) : undefined;
 }
 
 function awaitConditions(subject: Subject, conditions: readonly Condition[]): Waiting {
@@ -180,6 +197,8 @@ function decideDeletion(subject: Subject, state: StateSpec): Decision {
   const { index, record, facts, nowMs } = subject;
   const ages = raisedAges(subject);
   if (ages.length > 0) return awaitConditions(subject, ages);
+  const hold = facts.holdAt(nowMs);
+  if (hold !== undefined) return waiting(waits.heldDeletionWait(hold.untilMs));
   const endMs = announcementEndMs(subject);
   if (endMs !== undefined && nowMs < endMs) return waiting(waits.lateDeletionWait(index, endMs));
   if (record.snapshot !== undefined && !facts.isProven) {

@@ -11,7 +11,9 @@ type ExpectedCause =
   | "condition"
   /** A rollover is due, but the index has no documents. */
   | "empty"
-  | "late_deletion";
+  | "late_deletion"
+  /** The masters may have lost a change of the policy (settings/held-deletions.ts). */
+  | "held_deletion";
 
 /** Waits for work of the data nodes. */
 type WorkCause = "moves" | "first_report" | "snapshot" | "proof";

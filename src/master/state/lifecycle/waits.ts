@@ -96,6 +96,16 @@ export function lateDeletionWait({ name }: IndexRecord, untilMs: number): Wait {
   };
 }
 
+export function heldDeletionWait(untilMs: number): Wait {
+  return {
+    cause: "held_deletion",
+    message: "the deletion is held, because the masters may have lost a change of the policy",
+    isBlocked: false,
+    remedy: "if the policy is right: `quidditch-admin cluster confirm-deletions`",
+    untilMs,
+  };
+}
+
 function rolloverCommand({ stream }: IndexRecord, alias: string): string {
   return alias === stream?.name
     ? command("stream rollover", alias)

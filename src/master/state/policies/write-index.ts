@@ -2,7 +2,7 @@
 import { ownValue } from "../../../common/base/own-value.js";
 import { compareStrings } from "../../../common/base/sorted.js";
 import { indexNamesOfAlias } from "../health.js";
-import type { ClusterState, IndexRecord } from "../../../common/model/model.js";
+import type { ClusterState, IndexRecord, IndexMetadata } from "../../../common/model/model.js";
 import { indexSettings, settingValue } from "../../../common/model/settings-table.js";
 import { policyOf } from "./position.js";
 
@@ -12,11 +12,11 @@ export function writesTo(state: ClusterState, alias: string, index: IndexRecord)
   return writeFlagOf(index, alias) ?? indexNamesOfAlias(state, alias).length === 1;
 }
 
-function writeFlagOf({ aliasOptions = {} }: IndexRecord, alias: string): boolean | undefined {
+function writeFlagOf({ aliasOptions = {} }: IndexMetadata, alias: string): boolean | undefined {
   return ownValue(aliasOptions, alias)?.isWriteIndex;
 }
 
-function declaredAliasOf({ stream, settings }: IndexRecord): string | undefined {
+function declaredAliasOf({ stream, settings }: IndexMetadata): string | undefined {
   const alias = stream?.name ?? settingValue(settings.custom, indexSettings.rolloverAlias);
   return alias === "" ? undefined : alias;
 }
@@ -50,4 +50,20 @@ export function writeAliasOf(state: ClusterState, index: IndexRecord): string | 
   const rollsOver = states.some(({ actions }) => actions.some(({ kind }) => kind === "rollover"));
   const alias = rollsOver ? rolloverAliasOf(state, index) : declaredAliasOf(index);
   return alias !== undefined && writesTo(state, alias, index) ? alias : undefined;
+}
+
+/**
+ * True if the newer record can be the write index of an alias for which the older one is not. An
+ * alias without `is_write_index` depends on other indices, whose newer records are unknown.
+ */
+export function gainsWrites(older: IndexMetadata, newer: IndexMetadata): boolean {
+  const declared = declaredAliasOf(newer);
+  const isWriter = Object.values(older.aliasOptions ?? {}).some((one) => one.isWriteIndex);
+  return Object.keys(newer.aliases).some((alias) => {
+    const [before, flag] = [writeFlagOf(older, alias), writeFlagOf(newer, alias)];
+    if (flag !== undefined) return flag && before !== true;
+    const isNew = !Object.hasOwn(older.aliases, alias) || before === false;
+    if (alias === declared) return isNew || declaredAliasOf(older) !== alias;
+    return isNew && !isWriter && older.stream === undefined;
+  });
 }

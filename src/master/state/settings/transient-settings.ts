@@ -6,6 +6,7 @@
  * they store and ignore it.
  */
 import { isExclusionKey } from "./voting-exclusions.js";
+import { heldDeletionsKey } from "./held-deletions.js";
 
 type Settings = Readonly<Record<string, string>>;
 type Changes = Readonly<Record<string, string | null>>;
@@ -45,7 +46,7 @@ function split(settings: Settings): SettingLayers {
 
 /** True for the entries of the record that clients do not see as settings. */
 export function isHiddenEntry(key: string): boolean {
-  return isTransientMark(key) || isExclusionKey(key);
+  return isTransientMark(key) || isExclusionKey(key) || key === heldDeletionsKey;
 }
 
 export function isTransientMark(key: string): boolean {

@@ -2,7 +2,7 @@
 import { assertDefined } from "../../../common/base/assert.js";
 import { recordedOptions } from "../commands/aliases.js";
 import type { Rollover } from "../commands/rollover.js";
-import { type Draft, patchRecord, sortedRecord } from "../draft.js";
+import { type Draft, patchRecord } from "../draft.js";
 import { withRolloverRecord } from "../indices/rollover-records.js";
 import type { ClusterState, IndexRecord } from "../../../common/model/model.js";
 import { backingIndexName } from "../../../common/model/stream.js";
@@ -11,6 +11,7 @@ import { rejection, type Rejection } from "../outcome.js";
 import { invalid } from "../validation.js";
 import { streamEngine } from "./stream-checks.js";
 import { findStream } from "./streams.js";
+import { sortedRecord } from "../../../common/base/sorted.js";
 
 type Member = Pick<IndexRecord, "name" | "settings" | "aliases" | "aliasOptions" | "stream">;
 

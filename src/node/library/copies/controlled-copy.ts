@@ -129,6 +129,11 @@ export abstract class ControlledCopy {
     return undefined;
   }
 
+  /** True while clients read a state that only this copy has, as in a scroll. */
+  get hasPoints(): boolean {
+    return false;
+  }
+
   get key(): string {
     return `${this.record.indexName}:${this.record.shard}`;
   }

@@ -114,6 +114,10 @@ export class StatsCollector<Copy extends ControlledCopy> {
       shards: includeShards ? this.#visibleCopies().map((copy) => this.shardStats(copy)) : [],
       cluster_uuid: fence.clusterUuid,
       epoch: fence.epoch,
+      copies_with_points: registry
+        .all()
+        .filter((copy) => copy.hasPoints)
+        .map((copy) => copy.record.allocationId),
       connection_problems: this.#deps.problems.all.map((problem) => ({
         address: problem.address,
         reason: problem.reason,
@@ -159,6 +163,7 @@ export class StatsCollector<Copy extends ControlledCopy> {
       primary_term: copy.filledTerm ?? record.primaryTerm,
       state: stateOf(copy),
       shard_version: copy.obeyedVersion,
+      ...(copy.obeyedVersion === 0 && { stored_shard_version: record.shardVersion }),
       failure: copy.failure,
       write_block: copy.writeBlocked,
       ...(logEnd && { log_term: logEnd.term, log_position: logEnd.position }),

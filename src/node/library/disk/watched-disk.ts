@@ -83,6 +83,9 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
     get format() {
       return store.format ?? 1;
     },
+    get hasPoints() {
+      return store.hasPoints ?? false;
+    },
     get conversion() {
       return store.conversion;
     },

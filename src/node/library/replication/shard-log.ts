@@ -135,6 +135,10 @@ export class ShardLog {
     return this.#store.format ?? 1;
   }
 
+  get hasPoints(): boolean {
+    return this.#store.hasPoints ?? false;
+  }
+
   get conversion(): ShardStore["conversion"] {
     return this.#store.conversion;
   }

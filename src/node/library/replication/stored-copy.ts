@@ -141,6 +141,10 @@ export class StoredCopy extends ControlledCopy {
     return { term: progress.runs.at(-1)?.term ?? 0, position: progress.end.position };
   }
 
+  override get hasPoints(): boolean {
+    return this.#log?.hasPoints ?? false;
+  }
+
   get diskBytes(): number {
     return this.#log?.sizes.diskBytes ?? 0;
   }

@@ -26,6 +26,7 @@ import {
   retriesCountMax,
   shardPageBytesMax,
 } from "./limits.js";
+import { explainerOfMoves } from "./moved-primaries.js";
 
 export interface ChangeDeps extends WriteDeps {
   readonly clock: Clock;
@@ -98,14 +99,15 @@ export class QueryChange {
 
   /** @throws RestError or MasterError, but only before the first write. */
   async run(signal: AbortSignal): Promise<ChangeResponse> {
-    const { clock, budget } = this.#deps;
+    const { clock, budget, view } = this.#deps;
     const startMs = clock.monotonicMs();
+    const explained = explainerOfMoves(view, this.#change.indices);
     try {
       await budget.holding((hold) => this.#scroll(hold, signal));
       if (signal.reason instanceof RestError) throw signal.reason;
     } catch (error) {
       if (!this.#isStarted) throw error;
-      this.#progress.addError(itemError(error));
+      this.#progress.addError(explained(itemError(error)));
     }
     this.#nextBatchMs = 0;
     const { failures } = this.#progress;

@@ -30,14 +30,21 @@ import { ConnectionError } from "../../library/network/connection-problems.js";
 import type { GrpcMasterLink } from "../../library/network/connections.js";
 import { openFilesMax } from "../../library/open-files.js";
 import { chainOfPeer } from "../../../common/security/tls/client-chain.js";
-import { forwardedCountMax, forwardIdleMs, masterCallMs, masterChecksCountMax } from "../limits.js";
+import {
+  forwardedCountMax,
+  forwardIdleMs,
+  masterCallMs,
+  masterChecksCountMax,
+  replacementCheckMs,
+  replacedMasterCallMs,
+} from "../limits.js";
 
 export interface Forwarded {
   /** The request from which the identity of the client is taken. */
   readonly client: IncomingMessage;
   readonly method: string;
   readonly path: string;
-  /** Only those that describe the body and the format of the response. */
+  /** None that identifies the client. */
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: Uint8Array;
   readonly signal?: AbortSignal;
@@ -122,25 +129,46 @@ export class Forwarder {
     }
   }
 
-  /** A request can wait for hours, but only for a master that responds to other calls. */
+  /**
+   * A request can wait for hours, but only for a master that responds to other calls. One check is
+   * enough after an election, or after this node has turned to another master.
+   */
   async #watch(request: ClientRequest, link: GrpcMasterLink): Promise<void> {
     const ended = new AbortController();
-    const limits = { deadlineMs: masterCallMs, signal: ended.signal };
+    const { signal } = ended;
     this.#runningCount += 1;
     request.once("close", () => {
       this.#runningCount -= 1;
       ended.abort();
     });
-    for (let failedCount = 0; failedCount < masterChecksCountMax;) {
-      await pause(nodeClock, masterCallMs, ended.signal);
-      if (ended.signal.aborted) return;
-      const isSilent = await link.call("GetAccess", {}, limits).then(
+    const isSilent = (deadlineMs: number): Promise<boolean> =>
+      link.call("GetAccess", {}, { deadlineMs, signal }).then(
         () => false,
         (error: unknown) => error instanceof ConnectionError,
       );
-      failedCount = isSilent ? failedCount + 1 : 0;
+    const untilSilent = async (): Promise<void> => {
+      for (let failedCount = 0; failedCount < masterChecksCountMax;) {
+        await pause(nodeClock, masterCallMs, signal);
+        if (signal.aborted) return;
+        failedCount = (await isSilent(masterCallMs)) ? failedCount + 1 : 0;
+      }
+    };
+    await Promise.race([untilSilent(), this.#untilReplaced(link, isSilent, signal)]);
+    if (!signal.aborted) request.destroy(new Error("it has stopped responding"));
+  }
+
+  async #untilReplaced(
+    link: GrpcMasterLink,
+    isSilent: (deadlineMs: number) => Promise<boolean>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { fence, masters } = this.#node;
+    for (let known = { epoch: fence.record.epoch, link }; !signal.aborted;) {
+      await pause(nodeClock, replacementCheckMs, signal);
+      if (fence.record.epoch === known.epoch && masters.current === known.link) continue;
+      known = { epoch: fence.record.epoch, link: masters.current };
+      if (await isSilent(replacedMasterCallMs)) return;
     }
-    if (!ended.signal.aborted) request.destroy(new Error("it has stopped responding"));
   }
 
   /** The call also shows that the master runs. */

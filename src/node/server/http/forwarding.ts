@@ -8,7 +8,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 
 import { RestError } from "../../../common/rest/errors.js";
 import { httpBodyBytesMax } from "../../../common/rest/limits.js";
-import { changeVersionField } from "../../../common/rest/request-origin.js";
+import { changeVersionField, forWriteField } from "../../../common/rest/request-origin.js";
 import { isJsonObject, type JsonObject } from "../../../common/base/canonical-json.js";
 import { callGraceMs, requestMsMax } from "../../library/replication/limits.js";
 import { denialOf } from "../../../common/security/access/callers.js";
@@ -98,7 +98,8 @@ export function creatorFor(client: IncomingMessage, { forwarder }: HttpDeps): Cr
       Math.ceil(Math.min(Math.max(0, waitMs), requestMsMax)) + callGraceMs,
     );
     const put = async (path: string): Promise<MasterFailure | undefined> => {
-      const response = await forwarder.send({ client, method: "PUT", path, signal });
+      const headers = { [forWriteField]: "true" };
+      const response = await forwarder.send({ client, method: "PUT", path, headers, signal });
       const { statusCode = 502 } = response;
       const error = errorIn(await text(response).catch(() => ""), statusCode);
       const exists = statusCode === 200 || error.type === "resource_already_exists_exception";

@@ -53,6 +53,10 @@ export class HeldPoints {
     this.#deps = deps;
   }
 
+  get isEmpty(): boolean {
+    return this.#points.size === 0;
+  }
+
   async run(command: PointCommand, payload: Buffer): Promise<Uint8Array> {
     try {
       if (command.is !== "search") return encodeReply(await this.#replyTo(command, payload));

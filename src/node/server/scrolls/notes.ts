@@ -138,3 +138,7 @@ async function indexOf({ names }: NoteDeps, name: string): Promise<IndexView> {
 function missingPoint(): RestError {
   return new RestError(404, missingPointType, missingPointText);
 }
+
+export function isMissingPoint(error: RestError): boolean {
+  return (error.details.root_cause ?? [error]).some(({ type }) => type === missingPointType);
+}

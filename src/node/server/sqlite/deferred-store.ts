@@ -37,6 +37,10 @@ export class DeferredStore implements EmptyStore {
     deps.threads.writer.startInAdvance();
   }
 
+  get hasPoints(): boolean {
+    return !this.#points.isEmpty;
+  }
+
   get format(): number {
     return this.#store?.format ?? 2;
   }

@@ -57,6 +57,10 @@ export class SqliteStore implements ShardStore {
     return this.#database.sizes;
   }
 
+  get hasPoints(): boolean {
+    return !this.#points.isEmpty;
+  }
+
   get format(): number {
     return this.#database.format;
   }

@@ -31,6 +31,7 @@ export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: num
   const view: Partial<ChangeDeps["view"]> = {
     indices: new Map(scene.state.indices.sortedValues().map((one) => [one.name, viewOf(one)])),
     isKnown: true,
+    find: (name) => routing.find(name),
     settings: {},
     activeNodeIds: () => [],
     indexNamesOf: () => [],

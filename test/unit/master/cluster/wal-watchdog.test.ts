@@ -11,7 +11,7 @@ import {
 import {
   WalWatchdog,
   type WatchedMember,
-} from "../../../../src/master/cluster/raft-backend/replica/disk-watch.js";
+} from "../../../../src/master/cluster/raft-backend/replica/wal-watchdog.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { ProcessLoop } from "../../../support/cluster/process-loop.js";
 
@@ -24,7 +24,10 @@ interface Watched {
   /** When the append that waits longest was handed over; undefined = none waits. */
   queuedSinceMs: number | undefined;
   role: string;
+  batchesCount: number;
   handOvers: number;
+  followerSyncsMs: readonly number[];
+  candidates: readonly number[];
   readonly member: WatchedMember;
 }
 
@@ -47,9 +50,19 @@ function watch(electionTimeoutMs = 1000): Watched {
     status: () => {
       const since = one.queuedSinceMs;
       const oldestQueuedMs = since === undefined ? 0 : clock.monotonicMs() - since;
-      return { role: one.role, wal: { oldestQueuedMs } };
+      return { wal: { oldestQueuedMs, batchesCount: one.batchesCount } };
     },
-    handOver: () => {
+    replication: () => {
+      if (one.role !== "leader") return undefined;
+      // The log grows by one entry in each millisecond.
+      const lastLogIndex = clock.monotonicMs();
+      const followers = one.followerSyncsMs.map((syncMs, member) => {
+        return { member, match: Math.floor(lastLogIndex / syncMs - 1) * syncMs };
+      });
+      return { lastLogIndex, followers };
+    },
+    handOver: (_waitMs, candidates) => {
+      one.candidates = candidates;
       one.handOvers += 1;
       return Promise.resolve();
     },
@@ -67,7 +80,10 @@ function watch(electionTimeoutMs = 1000): Watched {
     watchdog: new WalWatchdog(member, deps),
     queuedSinceMs: undefined,
     role: "leader",
+    batchesCount: 0,
     handOvers: 0,
+    followerSyncsMs: [1, 1],
+    candidates: [],
   };
   return one;
 }
@@ -111,7 +127,7 @@ describe("the WAL watchdog", () => {
     expect(one.fatal).toEqual([]);
   });
 
-  it.each([300, 1000, 3000])(
+  it.each([1000, 3000])(
     "transfers leadership if an fsync exceeds the election timeout of %i ms",
     async (electionTimeoutMs) => {
       const one = watch(electionTimeoutMs);
@@ -122,6 +138,38 @@ describe("the WAL watchdog", () => {
       expect(one.handOvers).toBeGreaterThan(0);
     },
   );
+
+  it("needs three checks to see that other disks are faster, also with a short timeout", async () => {
+    const one = watch(300);
+    one.queuedSinceMs = 0;
+    await pass(one, 3 * syncWatchIntervalMs);
+    expect(one.handOvers).toBeGreaterThan(0);
+  });
+
+  it.each([
+    [[1500, 1500], []],
+    [[4000, 1000], []],
+    [[500, 500], []],
+    [[1500, 5], [1]],
+  ])("waits 3 s beside syncs of %j ms, and hands over to %j", async (syncsMs, candidates) => {
+    const one = watch();
+    one.followerSyncsMs = syncsMs;
+    await pass(one, 20_000);
+    one.queuedSinceMs = one.clock.monotonicMs();
+    await pass(one, 3000);
+    expect(one.candidates).toEqual(candidates);
+  });
+
+  it("reports a slow fsync for two minutes", async () => {
+    const one = watch();
+    one.queuedSinceMs = 0;
+    await pass(one, 2000);
+    one.queuedSinceMs = undefined;
+    await pass(one, 119_000);
+    expect(one.watchdog.slowSyncMs).toBe(2000);
+    await pass(one, 2000);
+    expect(one.watchdog.slowSyncMs).toBeUndefined();
+  });
 
   it("does not stop a follower whose fsync has been pending for less than 10 s", async () => {
     const one = watch();
@@ -140,6 +188,15 @@ describe("the WAL watchdog", () => {
     await pass(one, 2 * syncWatchIntervalMs);
     expect(one.fatal[0]?.exit).toBe(exitCode.temporary);
     expect(one.fatal[0]?.message).toMatch(/the disk of \/data has not responded for \d+ ms: check/);
+  });
+
+  it("lets a slow disk work through a long queue", async () => {
+    const one = watch();
+    one.queuedSinceMs = 0;
+    for (; one.batchesCount < 10; one.batchesCount += 1) await pass(one, syncStalledMs - 1000);
+    expect(one.fatal).toEqual([]);
+    await pass(one, syncStalledMs + 2 * syncWatchIntervalMs);
+    expect(one.fatal).not.toEqual([]);
   });
 
   it("does not count a pause of the process as time spent in fsync", async () => {

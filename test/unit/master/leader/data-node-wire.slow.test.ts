@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/common/base/random.js";
 import { nodeResponseOf } from "../../../support/data-nodes/node-response.js";
-import { NodeResponseReader } from "../../../../src/master/leader/requests/data-node-wire.js";
+import { NodeResponseReader } from "../../../../src/master/leader/requests/node-response-reader.js";
 import type { DataNodeStats } from "../../../../src/common/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats } from "../../../../src/common/generated/quidditch/data/ShardStats.js";
 import { wire } from "../../../../src/common/net/protocol/load.js";

@@ -13,6 +13,10 @@ import {
   undelete,
   write,
 } from "./deleted-indices.suite.js";
+import {
+  heldDeletionsKey,
+  holdEntry,
+} from "../../../../src/master/state/settings/held-deletions.js";
 
 const keepFor = "cluster.indices.keep_deleted_for";
 
@@ -45,6 +49,21 @@ describe("a soft-deleted index", () => {
     expect(cluster.writesLostOnCopies("logs")).toEqual([]);
     expect(cluster.plane.fixture.state.lastMoveSeq).toBe(lastMoveSeq);
     expect(cluster.controller.leader().leaderStats()?.shardBytes("logs/0")).toBeGreaterThan(0);
+  });
+
+  it("outlasts its time while restored masters hold their deletions", async () => {
+    const cluster = await clusterOf(1);
+    const { plane, clock } = cluster;
+    await createAndDelete(cluster, "before");
+    await clock.advance(1000);
+    const changes = { ...holdEntry(plane.nowMs()), [keepFor]: "5s" };
+    await propose(cluster, { kind: "cluster.settings", changes });
+    await createAndDelete(cluster, "after");
+    await clock.advance(60_000);
+    expect(namesOnNodes(cluster)).toEqual(["before"]);
+    await propose(cluster, { kind: "cluster.settings", changes: { [heldDeletionsKey]: null } });
+    await clock.advance(10_000);
+    expect(namesOnNodes(cluster)).toEqual([]);
   });
 
   it("needs lookups in the state that grow at most linearly with deletions of its name", async () => {

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { assertDefined } from "../../../../src/common/base/assert.js";
 import { hashText } from "../../../../src/master/cluster/machine/machine-codec.js";
 import type { MachineState } from "../../../../src/master/cluster/machine/machine.js";
-import { withoutOutdatedJobs } from "../../../../src/master/kubernetes/log/edited-state.js";
+import { afterLostEntries } from "../../../../src/master/kubernetes/log/edited-state.js";
 import { type Command, validateCommand } from "../../../../src/master/state/commands.js";
 import { hashState } from "../../../../src/master/state/encoding/hash.js";
 import { limits } from "../../../../src/common/model/limits.js";
@@ -22,6 +22,7 @@ import {
   snapshotNode,
 } from "../../../support/state/snapshot-commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
+import { deletionHold } from "../../../../src/master/state/settings/held-deletions.js";
 
 const removal: Command = { kind: "repository.delete", name: "backups" };
 const relocation = repositorySet({
@@ -226,10 +227,15 @@ it("an outdated state keeps only deletions, and a test copy runs nothing", () =>
   cluster.ok(start(create(cluster, "a")));
   cluster.ok(snapshotDelete(cluster.state, "s1"));
   const { state } = cluster;
-  const next = withoutOutdatedJobs({
-    cluster: state,
-    hash: hashState(state, hashText),
-  } as MachineState);
+  const next = afterLostEntries(
+    {
+      cluster: state,
+      hash: hashState(state, hashText),
+      timeMs: 0,
+    } as MachineState,
+    1000,
+  );
+  expect(deletionHold(next.cluster.settings, 2000)?.sinceMs).toBe(1000);
   expect([...next.cluster.snapshotJobs.keys()]).toEqual(["s1"]);
   expect(next.hash).toBe(hashState(next.cluster, hashText));
   const copy = withSnapshotsStopped(state);

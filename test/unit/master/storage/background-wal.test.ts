@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 
 import { exitCode, type FatalError } from "../../../../src/common/base/errors.js";
 import { syncStalledMs } from "../../../../src/master/cluster/limits.js";
-import { WalWatchdog } from "../../../../src/master/cluster/raft-backend/replica/disk-watch.js";
+import { WalWatchdog } from "../../../../src/master/cluster/raft-backend/replica/wal-watchdog.js";
 import type { BackgroundDisk } from "../../../../src/master/storage/disk.js";
 import { walPrepareStepBytes } from "../../../../src/master/storage/limits.js";
 import { backgroundWal } from "../../../../src/master/storage/wal/background-wal.js";
@@ -93,7 +93,8 @@ describe("the background WAL writer", () => {
     const { wal, clock, held, durable } = openSlow();
     const fatal: FatalError[] = [];
     const member = {
-      status: () => ({ role: "follower", wal: wal.stats() }),
+      status: () => ({ wal: wal.stats() }),
+      replication: () => undefined,
       handOver: () => Promise.resolve(),
     };
     const watchdog = new WalWatchdog(member, {

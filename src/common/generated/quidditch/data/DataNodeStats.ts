@@ -25,6 +25,7 @@ export interface DataNodeStats {
   'connection_problems'?: (_quidditch_data_ConnectionProblem)[];
   'load'?: (_quidditch_data_LoadReport | null);
   'coordination_call_age_ms'?: (number | string | Long);
+  'copies_with_points'?: (string)[];
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_disk_total_bytes'?: "disk_total_bytes";
@@ -56,6 +57,7 @@ export interface DataNodeStats__Output {
   'connection_problems': (_quidditch_data_ConnectionProblem__Output)[];
   'load'?: (_quidditch_data_LoadReport__Output | null);
   'coordination_call_age_ms'?: (number);
+  'copies_with_points': (string)[];
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_disk_total_bytes'?: "disk_total_bytes";

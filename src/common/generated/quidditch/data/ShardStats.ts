@@ -29,6 +29,7 @@ export interface ShardStats {
   'conversion_problem'?: (string);
   'restored_bytes'?: (number | string | Long);
   'restore_total_bytes'?: (number | string | Long);
+  'stored_shard_version'?: (number | string | Long);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -44,6 +45,7 @@ export interface ShardStats {
   '_conversion_problem'?: "conversion_problem";
   '_restored_bytes'?: "restored_bytes";
   '_restore_total_bytes'?: "restore_total_bytes";
+  '_stored_shard_version'?: "stored_shard_version";
 }
 
 export interface ShardStats__Output {
@@ -72,6 +74,7 @@ export interface ShardStats__Output {
   'conversion_problem'?: (string);
   'restored_bytes'?: (number);
   'restore_total_bytes'?: (number);
+  'stored_shard_version'?: (number);
   '_index_uuid'?: "index_uuid";
   '_allocation_id'?: "allocation_id";
   '_primary_term'?: "primary_term";
@@ -87,4 +90,5 @@ export interface ShardStats__Output {
   '_conversion_problem'?: "conversion_problem";
   '_restored_bytes'?: "restored_bytes";
   '_restore_total_bytes'?: "restore_total_bytes";
+  '_stored_shard_version'?: "stored_shard_version";
 }

@@ -30,6 +30,7 @@ import {
 import { flag, object, open, requiredBody, responseBody } from "../../rest/schema.js";
 import { changeableSettings, requireOneKindOfWatermark } from "../requests/setting-checks.js";
 import { unsetDefaults, shownSettings } from "../responses/settings.js";
+import { heldDeletionsKey } from "../../../state/settings/held-deletions.js";
 
 export const clusterSettingsRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -103,7 +104,8 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
   const changesOf = (kind: "persistent" | "transient"): Changes => {
     const stored = Object.keys(layers[kind]);
     const all = [...changeableSettings(given[kind], { scope: "cluster", kind, stored })];
-    const settable = all.filter(([key, value]) => value !== null || !isExclusionKey(key));
+    const isKept = (key: string): boolean => isExclusionKey(key) || key === heldDeletionsKey;
+    const settable = all.filter(([key, value]) => value !== null || !isKept(key));
     return withoutIdleForcing(settable, request);
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };

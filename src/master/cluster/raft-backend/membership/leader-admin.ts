@@ -356,13 +356,14 @@ export class LeaderAdmin {
    * disk would transfer leadership again, so it is selected only if no reachable voter has both
    * enough space and a small lag.
    */
-  successor(): MemberId | undefined {
+  successor(among?: readonly MemberId[]): MemberId | undefined {
     const { replica, disks } = this.#deps;
     const { voters } = replica.directory.membership;
     const { progress, lastLogIndex } = replica.view();
     const candidates = progress.filter(
       (one) =>
         voters.includes(one.member) &&
+        among?.includes(one.member) !== false &&
         one.member !== replica.identity.memberId &&
         this.#isReachable(one.member),
     );

@@ -70,6 +70,7 @@ import { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import { openLog } from "../../../storage/wal/recovery.js";
 import { writeSnapshot } from "../persistence/snapshots.js";
 import { withoutUnfinishedSnapshots } from "../../../state/snapshots/outdated-jobs.js";
+import { withHeldDeletions } from "../../../state/settings/held-deletions.js";
 
 export interface RevivalDeps
   extends Waiting, Pick<OpenDeps, "disk" | "clock" | "logger" | "soon" | "newId"> {
@@ -210,7 +211,8 @@ async function restartCluster(
         cluster: { ...state.cluster, ...revivedFields(state.cluster) },
       };
   const usedTerm = Math.max(termMax, interrupted?.incarnation?.firstTerm ?? 0);
-  const revived = await reconcileWithDataNodes(skipAhead(next, usedTerm, deps), self, deps);
+  const reconciled = await reconcileWithDataNodes(skipAhead(next, usedTerm, deps), self, deps);
+  const revived = holdingDeletions(reconciled, deps.clock.wallMs());
   const addresses = new Set([...probed, ...(bootstrapRecord.incarnation?.formerAddresses ?? [])]);
   const formerAddresses = [...addresses].slice(0, formerAddressesMax);
   const incarnation = { id: deps.newId(), firstTerm: revived.term, formerAddresses };
@@ -272,6 +274,11 @@ async function reconcileWithDataNodes(
   // If the data nodes know a higher epoch (Raft term), the log position rises as much as the term,
   // because members that followed the leader of that epoch may also have more log entries.
   return { ...state, cluster, term: epoch, logIndex: state.logIndex + epoch - state.term };
+}
+
+function holdingDeletions(state: Unhashed, wallMs: number): Unhashed {
+  const settings = withHeldDeletions(state.cluster.settings, Math.max(wallMs, state.timeMs));
+  return { ...state, cluster: { ...state.cluster, settings } };
 }
 
 /** Keeps the recorded address of this member, often a host name, if `peers` still lists it. */

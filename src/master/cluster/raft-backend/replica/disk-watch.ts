@@ -1,5 +1,5 @@
-/** Reacts to a full disk ({@link DiskWatch}) and to a slow one ({@link WalWatchdog}). */
-import type { Clock, TimerHandle } from "../../../../common/base/clock.js";
+/** Reacts to a full disk. */
+import type { Clock } from "../../../../common/base/clock.js";
 import type { Logger } from "../../../../common/base/log.js";
 import type { MemberId, Membership, Message, ProgressView, RaftView } from "../../../raft/types.js";
 import type { Disk } from "../../../storage/disk.js";
@@ -7,17 +7,11 @@ import type { StateReport } from "../../../peers/types.js";
 import {
   diskCriticalPercent,
   diskEnoughPercent,
-  handOverWaitMs,
   reportFreshMs,
   successorLagEntriesMax,
-  syncSlowMs,
-  syncStalledMs,
-  syncWatchGapMs,
-  syncWatchIntervalMs,
 } from "../../limits.js";
 import { assert } from "../../../../common/base/assert.js";
 import { voteResult } from "../../../raft/quorum.js";
-import { exitCode, FatalError } from "../../../../common/base/errors.js";
 
 export interface DiskWatchDeps {
   readonly directory: string;
@@ -329,96 +323,4 @@ function needsFullDisks(
 
 function isLow(view: DisksView, member: MemberId): boolean {
   return member === view.self ? view.level !== "room" : view.lowPeers.has(member);
-}
-
-export interface WatchedMember {
-  status():
-    { readonly role: string; readonly wal: { readonly oldestQueuedMs: number } } | undefined;
-  handOver(waitMs: number): Promise<void>;
-}
-
-interface WatchdogDeps {
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly electionTimeoutMs: number;
-  readonly dataDir: string;
-  readonly onFatal: (error: FatalError) => void;
-}
-
-/**
- * Watches the latency of the log's disk. A slow sync causes a warning. A sync that takes longer
- * than an election timeout makes this member transfer its leadership. After 10 s, the process ends,
- * so that it can be restarted elsewhere. If the process itself was paused, the measurement restarts
- * when it continues.
- */
-export class WalWatchdog {
-  readonly #member: WatchedMember;
-  readonly #deps: WatchdogDeps;
-  #timer: TimerHandle | undefined;
-  #warned = false;
-  #handing = false;
-  #lastCheckMs: number;
-  /** Monotonic time at which the process last continued after a pause. */
-  #resumedMs = Number.NEGATIVE_INFINITY;
-
-  constructor(member: WatchedMember, deps: WatchdogDeps) {
-    this.#member = member;
-    this.#deps = deps;
-    this.#lastCheckMs = deps.clock.monotonicMs();
-    this.#arm();
-  }
-
-  close(): void {
-    this.#timer?.cancel();
-  }
-
-  #arm(): void {
-    this.#timer = this.#deps.clock.after(syncWatchIntervalMs, () => {
-      this.#check();
-      this.#arm();
-    });
-  }
-
-  #check(): void {
-    const waitedMs = this.#waitedMs();
-    if (waitedMs >= this.#deps.electionTimeoutMs) this.#handOver();
-    if (waitedMs < syncSlowMs) {
-      this.#warned = false;
-      return;
-    }
-    if (!this.#warned) {
-      this.#warned = true;
-      this.#deps.log.warn({ event: "disk-slow", waitedMs }, "syncing the Raft log to disk is slow");
-    }
-    if (waitedMs < syncStalledMs) return;
-    const { dataDir, onFatal } = this.#deps;
-    const text =
-      `the disk of ${dataDir} has not responded for ${String(waitedMs)} ms: check for disk errors in ` +
-      "the kernel's log; if it does not recover, replace this member on another machine";
-    onFatal(new FatalError(exitCode.temporary, text, { waitedMs, directory: dataDir }));
-  }
-
-  #waitedMs(): number {
-    const nowMs = this.#deps.clock.monotonicMs();
-    if (nowMs - this.#lastCheckMs >= syncWatchGapMs) this.#resumedMs = nowMs;
-    this.#lastCheckMs = nowMs;
-    const queuedMs = this.#member.status()?.wal.oldestQueuedMs ?? 0;
-    return Math.round(Math.min(queuedMs, nowMs - this.#resumedMs));
-  }
-
-  #handOver(): void {
-    if (this.#handing || this.#member.status()?.role !== "leader") return;
-    this.#handing = true;
-    this.#member
-      .handOver(handOverWaitMs)
-      .catch((thrown: unknown) => {
-        this.#deps.log.warn(
-          { event: "hand-over-failed", reason: String(thrown) },
-          "cannot transfer leadership",
-        );
-      })
-      .finally(() => {
-        this.#handing = false;
-      });
-  }
 }

@@ -95,6 +95,8 @@ export interface DriverDeps {
   readonly tickMs: number;
   /** Called once for each run of the tick timer, however late it is. */
   readonly onTick?: () => void;
+  /** Called for each tick. If it returns false, the core does not get that tick. */
+  readonly takeTick?: () => boolean;
 }
 
 /** A `Ready` that is not durable yet. */
@@ -209,6 +211,11 @@ export class Driver {
     const { term, vote, commit } = this.#durableHardState;
     const { logIndex, term: logTerm } = this.#durableLogEnd;
     return { term, vote, logIndex, logTerm, commitLogIndex: Math.min(commit, logIndex) };
+  }
+
+  get isVoteDurable(): boolean {
+    const [current, durable] = [this.#hardState, this.#durableHardState];
+    return current.term === durable.term && current.vote === durable.vote;
   }
 
   get droppedMessages(): number {
@@ -331,7 +338,7 @@ export class Driver {
       this.#lastTickMs = nowMs;
       this.#startTickTimer();
       this.#stopOnError(() => {
-        for (let i = 0; i < ticks; i += 1) node.tick();
+        for (let i = 0; i < ticks; i += 1) if (this.#deps.takeTick?.() !== false) node.tick();
         this.#checkInvariants();
         this.#deps.onTick?.();
         // Most ticks have no effects.

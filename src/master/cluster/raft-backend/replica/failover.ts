@@ -12,6 +12,8 @@ import {
 
 interface FailoverHost {
   isLeaderless(): boolean;
+  /** True if the votes of an election can still be waiting for slow disks or links. */
+  awaitsVotes(): boolean;
   forgetLeader(): void;
   campaign(): void;
   /** Ends the request of this member for pre-votes, if it has one. */
@@ -84,7 +86,7 @@ export class Failover {
       if (!this.#host.isLeaderless() || attempt > failoverAttemptsMax) return;
       const sinceGrantMs = this.#clock.monotonicMs() - this.#host.lastGrantMs();
       // After a recent vote for another member, a campaign would compete with that member.
-      if (sinceGrantMs >= failoverRetryMs) this.#host.campaign();
+      if (sinceGrantMs >= failoverRetryMs && !this.#host.awaitsVotes()) this.#host.campaign();
       this.#scheduleCampaign(this.#retryMs(), attempt + 1);
     });
   }

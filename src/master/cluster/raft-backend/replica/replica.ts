@@ -36,6 +36,7 @@ import type { Reads } from "./reads.js";
 import { Failover } from "./failover.js";
 import { SilenceWatch } from "./silence-watch.js";
 import { foundersCheckIntervalMs } from "../../limits.js";
+import { ElectionPace } from "./election-pace.js";
 
 /** Callbacks through which {@link Replica} synchronously notifies other parts of the member. */
 export interface ReplicaEvents extends Omit<
@@ -58,12 +59,12 @@ export interface SettledDirectory {
 
 export interface ReplicaDeps extends Omit<
   DriverDeps,
-  "send" | "onTick" | "beforeReady" | "events" | "writeTimer"
+  "send" | "onTick" | "takeTick" | "beforeReady" | "events" | "writeTimer"
 > {
   /** Last entry of the log at the start. The default is an empty log. */
   readonly logEnd?: LogEnd;
-  /** The core's election timeout, if this member may suspect a silent leader before it ends. */
-  readonly adaptsBelowMs: number | undefined;
+  /** The core's election timeout, if this member may adapt it in both directions. */
+  readonly adaptsFromMs: number | undefined;
   readonly transport: Transport;
   readonly hub: WatchHub;
   readonly proposals: Proposals;
@@ -89,6 +90,7 @@ export class Replica implements DriverEvents {
   readonly #deps: ReplicaDeps;
   readonly #failover: Failover;
   readonly #silenceWatch: SilenceWatch | undefined;
+  readonly #pace: ElectionPace | undefined;
   #lastGrantMs = Number.NEGATIVE_INFINITY;
   readonly #progressListeners = new Set<() => void>();
   readonly #entryListeners = new Set<(entry: Entry) => void>();
@@ -121,12 +123,14 @@ export class Replica implements DriverEvents {
     };
     const onTick = (): void => {
       this.#silenceWatch?.onTick();
+      if (this.#pace?.awaitsFirstResponses === true) this.#stepLocal({ kind: "awaitResponses" });
     };
+    const takeTick = (): boolean => this.#pace?.takeTick() ?? true;
     const { term, vote, commit } = node.inspect();
     this.#term = term;
     const writeTimer = new WriteTimer(clock, deps.onWriteStage);
     this.driver = new Driver(
-      { ...deps, send, beforeReady, onTick, writeTimer, events: this },
+      { ...deps, send, beforeReady, onTick, takeTick, writeTimer, events: this },
       { term, vote, commit },
       deps.logEnd,
     );
@@ -134,6 +138,7 @@ export class Replica implements DriverEvents {
     this.route = new LeaderRoute(identity, { ...deps, driver: this.driver, time: this.time });
     this.#failover = this.#createFailover();
     this.#silenceWatch = this.#createSilenceWatch();
+    this.#pace = this.#createPace();
   }
 
   start(): void {
@@ -274,6 +279,7 @@ export class Replica implements DriverEvents {
     );
     if (soft.role === "leader") this.#ledSinceMs = clock.monotonicMs();
     if (soft.term > this.#term && soft.leader === noMember) this.#failover.onElection();
+    this.#pace?.onSoftState(soft);
     this.#term = soft.term;
     this.route.onSoftState(soft);
     reads.retry("all");
@@ -386,6 +392,7 @@ export class Replica implements DriverEvents {
     return new Failover(
       {
         isLeaderless: () => this.driver.leader === noMember,
+        awaitsVotes: () => this.#pace?.awaitsVotes === true,
         forgetLeader: () => {
           this.#stepLocal({ kind: "forgetLeader" });
         },
@@ -403,18 +410,25 @@ export class Replica implements DriverEvents {
   }
 
   #createSilenceWatch(): SilenceWatch | undefined {
-    const { clock, logger, tickMs, adaptsBelowMs } = this.#deps;
-    if (adaptsBelowMs === undefined) return undefined;
+    const { clock, logger, tickMs, adaptsFromMs } = this.#deps;
+    if (adaptsFromMs === undefined) return undefined;
     return new SilenceWatch({
       clock,
       logger,
       tickMs,
-      fixedTimeoutMs: adaptsBelowMs,
+      fixedTimeoutMs: adaptsFromMs,
       leader: () => this.driver.leader,
       onSilent: (leader) => {
         this.#failover.onLeaderLost(this.roster.candidacyRank(leader));
       },
     });
+  }
+
+  #createPace(): ElectionPace | undefined {
+    const { clock, logger, tickMs, adaptsFromMs: fixedTimeoutMs } = this.#deps;
+    if (fixedTimeoutMs === undefined) return undefined;
+    const isVoteDurable = (): boolean => this.driver.isVoteDurable;
+    return new ElectionPace({ clock, logger, tickMs, fixedTimeoutMs, isVoteDurable }, this.#term);
   }
 
   #stepLocal(input: LocalInput): void {

@@ -12,7 +12,13 @@ import type { ClusterState } from "../../../../../src/common/model/model.js";
 
 const nowMs = Date.UTC(2030, 0, 1);
 const minuteMs = 60_000;
-const healthy: LifecycleHealth = { managedCount: 9, blocked: [], lateDeletions: [], paused: [] };
+const healthy: LifecycleHealth = {
+  managedCount: 9,
+  blocked: [],
+  lateDeletions: [],
+  heldDeletions: [],
+  paused: [],
+};
 const indices = new Map([["newest", { aliasOptions: { logs: { isWriteIndex: true } } }]]);
 let settings: Record<string, string>;
 beforeEach(() => {

@@ -14,6 +14,7 @@ const oldMasters = (rejoins: boolean): object => ({
 
 it.each([
   ["master_data_distrusted", "its data may be damaged", { isSuspect: true }, {}],
+  ["master_disk_slow", "its log has waited for the disk", { slowSyncMs: 1500 }, {}],
   ["master_waiting", "it is waiting to join the cluster", { waitsBecause: "no peer responds" }, {}],
   [
     "master_state_differs",

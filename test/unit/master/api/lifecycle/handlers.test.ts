@@ -48,7 +48,13 @@ function observe(wait: Wait): void {
   harness.deps.leaderQueries.leaderLifecycle = {
     sizesOf: () => ({ docsCount: 7, sizeBytes: 70, largestShardBytes: 70 }),
     waitOf: (indexName) => ({ indexName, policy: "p", wait, waitedMs: 0 }),
-    health: () => ({ managedCount: 0, blocked: [], lateDeletions: [], paused: [] }),
+    health: () => ({
+      managedCount: 0,
+      blocked: [],
+      lateDeletions: [],
+      heldDeletions: [],
+      paused: [],
+    }),
   };
 }
 

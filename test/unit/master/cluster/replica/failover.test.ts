@@ -24,6 +24,7 @@ function harness(seed: number): {
   const state = { leaderless: true, lastGrantMs: Number.NEGATIVE_INFINITY, forgot: 0, withdrew: 0 };
   const host = {
     isLeaderless: () => state.leaderless,
+    awaitsVotes: () => false,
     forgetLeader: () => {
       state.forgot += 1;
     },

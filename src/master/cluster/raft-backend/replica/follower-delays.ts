@@ -1,0 +1,56 @@
+/**
+ * Measures on the leader how long its followers need to store entries. Their acknowledgements show
+ * this, so it needs no report, and works with members of any release.
+ */
+import type { MemberId, ProgressView } from "../../../raft/types.js";
+import {
+  fasterDiskTimesMin,
+  syncStalledMs,
+  syncWatchIntervalMs,
+  successorDelayMsMax,
+} from "../../limits.js";
+
+export interface Replication {
+  readonly lastLogIndex: number;
+  /** Without the leader. */
+  readonly followers: readonly Pick<ProgressView, "member" | "match">[];
+}
+
+interface Sample extends Replication {
+  readonly atMs: number;
+}
+
+export class FollowerDelays {
+  /** The oldest first. */
+  #samples: Sample[] = [];
+
+  /** Must be called every `syncWatchIntervalMs`, with undefined unless this member leads. */
+  note(atMs: number, replication: Replication | undefined): void {
+    const recent = this.#samples.filter((sample) => atMs - sample.atMs <= 2 * syncStalledMs);
+    this.#samples = replication === undefined ? [] : [...recent, { ...replication, atMs }];
+  }
+
+  /** Returns the followers that were much faster during the whole wait for the leader's disk. */
+  fasterThan(waitedMs: number): MemberId[] {
+    const [first, last] = [this.#samples[0], this.#samples.at(-1)];
+    if (first === undefined || last === undefined) return [];
+    const startMs = last.atMs - waitedMs;
+    // A new leader has not seen its followers during the whole wait.
+    if (first.atMs > startMs + syncWatchIntervalMs) return [];
+    // The leader can also wait for a commit position alone. The last entry then shows the delays.
+    const during = this.#samples.filter(
+      ({ atMs, lastLogIndex }) => atMs >= startMs || lastLogIndex === last.lastLogIndex,
+    );
+    const delayMsMax = Math.min(waitedMs / fasterDiskTimesMin, successorDelayMsMax);
+    const isFaster = (member: MemberId): boolean =>
+      during.every((sample) => this.#delayMs(sample, member) <= delayMsMax);
+    return last.followers.map(({ member }) => member).filter(isFaster);
+  }
+
+  /** The age of the oldest entry that the member lacked, which can be from just after a sample. */
+  #delayMs({ atMs, followers }: Sample, member: MemberId): number {
+    const match = followers.find((one) => one.member === member)?.match ?? 0;
+    const lacked = this.#samples.find((one) => one.atMs <= atMs && one.lastLogIndex > match);
+    return atMs - (lacked?.atMs ?? atMs) + syncWatchIntervalMs;
+  }
+}
