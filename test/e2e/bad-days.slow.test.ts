@@ -1,5 +1,5 @@
 /** Old backups, lost nodes and renamed machines, with one real master and real data nodes. */
-import { renameSync, rmSync } from "node:fs";
+import { readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -11,6 +11,7 @@ import { ProcessCluster } from "../support/process-cluster.js";
 import { writeDocuments } from "../support/written-documents.js";
 
 const oneCopy = { settings: { number_of_shards: 1, number_of_replicas: 0 } };
+const line = { "@timestamp": "2030-01-01T00:00:00Z" };
 let cluster: ProcessCluster;
 
 beforeEach(async () => {
@@ -43,16 +44,19 @@ async function backUp(): Promise<() => Promise<string>> {
   };
 }
 
-it("a restored master keeps the name of a later index free, and can undo a deletion", async () => {
+it("a restored master keeps the names of later indices free, and can undo a deletion", async () => {
   await admin("index delete books");
   const restore = await backUp();
-  await cluster.createIndex("late", oneCopy);
+  await cluster.createIndex("late", { ...oneCopy, aliases: { newest: {} } });
+  expect(await admin("stream create logs")).toMatch(/^status 0/);
+  expect((await send(cluster.node(), "POST /logs/_doc", line)).status).toBe(201);
   await writeDocuments(cluster.node(), "late");
   await restore();
-  for (const request of ["PUT /late/_doc/x?timeout=1s", "POST /late/_doc?timeout=1s"]) {
-    const { status, body } = await send(cluster.node(), request, {});
+  for (const name of ["late", "newest", "logs"]) {
+    const { status, body } = await send(cluster.node(), `POST /${name}/_doc?timeout=5s`, line);
     expect([status, JSON.stringify(body)]).toEqual([503, expect.stringContaining("index adopt")]);
   }
+  expect((await send(cluster.node(), "POST /other/_doc", line)).status).toBe(201);
   expect(await admin("index adopt late --shards 1 --replicas 0")).toMatch(/^status 0/);
   expect(await admin("index undelete books")).toMatch(/^status 0: restored index books/);
   await untilGreen(cluster, "late");
@@ -93,6 +97,21 @@ it("a stale primary needs the files, and a renamed node refuses them", async () 
   renameSync(dataDir, holder.dataDir);
   holder.process.start();
   await untilGreen(cluster, "books");
+});
+
+it("a directory of an older release gets only the ID under which its copies are known", async () => {
+  const holder = await holderOf(cluster, "books", "p");
+  await holder.process.stop();
+  const ownerFile = join(holder.dataDir, "node-id.json");
+  rmSync(ownerFile);
+  renameSync(holder.dataDir, join(cluster.directory, "renamed"));
+  const renamed = await cluster.launch("renamed");
+  await untilReady(renamed);
+  await renamed.process.stop();
+  renameSync(renamed.dataDir, holder.dataDir);
+  holder.process.start();
+  await untilGreen(cluster, "books");
+  await expect.poll(() => readFileSync(ownerFile, "utf8")).toContain(holder.nodeId);
 });
 
 it("a change by query says that a drain has ended it", async () => {

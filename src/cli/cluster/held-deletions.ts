@@ -27,8 +27,10 @@ export async function confirmDeletions(given: CommandContext): Promise<void> {
   const held = findings.find(({ kind }) => kind === "deletions_held")?.consequences ?? [];
   for (const line of held) say(line, given);
   const context = held.length === 0 ? given : await confirmed("Let the deletions continue?", given);
+  // A hold without a finding would still apply to a policy that is created later.
   const request = { changes: [{ key: heldDeletionsKey }], owner: userName };
   const call = changeCall("status", context);
   const { cluster_version } = await client.change("UpdateClusterSettings", request, call);
-  show({ cluster_version, held }, () => ["automatic deletions are no longer held"], context);
+  const text = held.length === 0 ? "no deletion was waiting" : "automatic deletions continue";
+  show({ cluster_version, held }, () => [text], context);
 }

@@ -32,7 +32,7 @@ export function overviewText(group?: GroupName): string {
 const sharedLines: readonly { readonly groups: readonly GroupName[]; readonly text: string }[] = [
   { groups: ["state", "import"], text: "Export the state, or import it from the older Go master" },
   { groups: ["plan", "events"], text: "Preview a change with 'plan' alone, or show past changes" },
-  { groups: ["cluster", "wal"], text: "Repair, move or check the masters" },
+  { groups: ["cluster", "wal"], text: "Repair masters" },
   { groups: ["tls", "token"], text: "Manage certificates and tokens" },
   { groups: ["api", "debug"], text: "Call the HTTP API, or collect diagnostic data" },
 ];

@@ -157,9 +157,21 @@ export class MasterClient {
     method: M,
     request: RequestOf<M>,
     budgetMs: number,
-    awaited: AwaitedMasters = "all",
   ): Promise<ResponseOf<M>[]> {
-    const outcomes = await this.#callEach({ method, request, budgetMs }, awaited);
+    const outcomes = await this.#callEach({ method, request, budgetMs }, "all");
+    return outcomes.map(({ response }) => response).filter((response) => response !== undefined);
+  }
+
+  /** Calls all masters that are not silent. One with a good response comes first from now on. */
+  async compareMasters<M extends IdempotentMethod>(
+    method: M,
+    request: RequestOf<M>,
+    budgetMs: number,
+    isGood: (response: ResponseOf<M>) => boolean,
+  ): Promise<ResponseOf<M>[]> {
+    const outcomes = await this.#callEach({ method, request, budgetMs }, "responsive");
+    const good = outcomes.find(({ response }) => response !== undefined && isGood(response));
+    if (good !== undefined) this.#moveToFront(good.endpoint);
     return outcomes.map(({ response }) => response).filter((response) => response !== undefined);
   }
 

@@ -256,13 +256,10 @@ async function readFindings(context: CommandContext): Promise<Report> {
   let last: Report | undefined;
   let hasAskedAll = false;
   for (;;) {
-    const reports = await client.readFromEach(
-      "ListFindings",
-      {},
-      callBudgetMs(context),
-      "responsive",
-    );
-    const withLeader = reports.find((report) => !isLeaderless(report));
+    const hasLeader = (report: Report): boolean => !isLeaderless(report);
+    const budgetMs = callBudgetMs(context);
+    const reports = await client.compareMasters("ListFindings", {}, budgetMs, hasLeader);
+    const withLeader = reports.find(hasLeader);
     // A master that waits to join has only a warning, which must not hide the others' problem.
     const report = withLeader ?? reports.find((one) => headingFor(one) === "act now") ?? reports[0];
     // The last call can have too little time for a response.

@@ -391,3 +391,7 @@ export const parallelCallsCountMax = 16;
 export const adoptedIndicesPerPageCount = 500;
 /** Number of the copies that one request compares on their nodes. */
 export const comparedCopiesCountMax = 64;
+
+/** Before a write creates an index, a master waits this long for the aliases of dangling indices. */
+export const danglingAliasesWaitMs = 2000;
+export const danglingAliasesKeptMs = 5000;

@@ -38,7 +38,7 @@ import { StateBarrier } from "./routing/state-barrier.js";
 import { StateWatch, type Watch } from "./routing/state-watch.js";
 import { type NodeDeps, startNode } from "./running-node.js";
 import { Stores } from "./stores/stores.js";
-import { claimDirectory } from "./directory-owner.js";
+import { claimDirectory, claimAfterOrder } from "./directory-owner.js";
 
 /** The additions of a program that serves clients. */
 export interface Extension extends Pick<NodeDeps, "linger"> {
@@ -118,10 +118,11 @@ export async function assembleNode(
   setMaxListeners(0, stopping);
   const events: Watch = (request, signal) => masters.current.watch(request, signal);
   const watching = watch.follow(ofOwnCluster(events, behaviour.fence), logger, stopping, masters);
+  const claiming = claimAfterOrder(parts, behaviour.copies.all(), stopping);
   const end = (): Promise<void> => {
     aborter.abort();
     stores?.stop();
-    return watching;
+    return claiming.then(() => watching);
   };
   const { view } = watch;
   const { fence } = behaviour;

@@ -105,3 +105,6 @@ export const freeDiskBytesMin: number = 8 * 2 ** 20;
 /** Size of the file whose space a full disk lends to records, and the part that one record gets. */
 export const reserveBytes: number = 2 ** 19;
 export const reserveStepBytes: number = 2 ** 13;
+
+/** Interval at which a node checks if it can record its ID in a directory with older copies. */
+export const ownerCheckMs = 1000;

@@ -114,7 +114,7 @@ export const refreshWaitMs = 1_000;
 export const refreshPauseMs = 5_000;
 /** A forwarded request is given up earlier if its master fails this many checks in a row. */
 export const masterChecksCountMax = 2;
-/** Interval at which such a request looks for another master, and the deadline of the check then. */
+/** Interval at which such a request looks for another master, and the least time for the check. */
 export const replacementCheckMs = 200;
 export const replacedMasterCallMs = 1000;
 export const forwardedCountMax = 512;

@@ -11,6 +11,7 @@ import { between, chance, pick, shuffled, wholeBetween } from "../seeded.js";
 export const requiredOfPowerFailures: readonly string[] = [
   "power failure: masters first",
   "power failure: random order",
+  "power failure: one rack",
   "power failure: outdated copy returns",
 ];
 
@@ -45,13 +46,13 @@ export class PowerFailures {
     for (const master of masters) master.diskConditions.extraMs = extraMs;
     for (let round = 0; round < roundsCount; round += 1) {
       await this.#startAll();
-      await this.#restartOneNode();
+      await this.#stopOneReplica();
       await this.#startAll();
-      this.#cutPower();
+      await this.#cutPower();
       await this.#startSome(wholeBetween(random, 1, nodes.count));
       if (chance(random, 0.5)) continue;
       await stage.pass(3000);
-      this.#cutPower();
+      await this.#cutPower();
       await this.#startSome(nodes.count);
     }
     for (const master of masters) master.diskConditions.extraMs = 0;
@@ -65,7 +66,7 @@ export class PowerFailures {
     const settings = {
       numberOfShards: 2,
       numberOfReplicas: wholeBetween(random, 1, Math.min(2, stage.parts.nodes.count - 1)),
-      delayedTimeoutMs: pick(random, [0, 60_000]),
+      delayedTimeoutMs: pick(random, [0, 0, 60_000]),
       tiering: anyTier,
     };
     await stage.propose(indexCreate("books", settings));
@@ -92,23 +93,44 @@ export class PowerFailures {
     await stage.pass(3000);
   }
 
-  /** The report of a primary and the verdict of the leader arrive in either order. */
-  async #restartOneNode(): Promise<void> {
+  /** If the leader cannot ask the primary, its report arrives after the loss of the replica. */
+  async #stopOneReplica(): Promise<void> {
     const [stage, random] = [this.#stage, this.#random];
-    stage.parts.nodes.kill(random.below(stage.parts.nodes.count), "process");
+    const { masters, nodes, network } = stage.parts;
+    const { copies } = pick(random, this.#shards).shard;
+    const [primary, replica] = ["primary", "replica"].map((role) =>
+      nodes.node(copies.find((copy) => copy.role === role)?.nodeId ?? ""),
+    );
+    const leader = masters.find((one) => one.standing()?.role === "leader");
+    const isCut = leader !== undefined && primary !== undefined && chance(random, 0.5);
+    const heal = isCut ? network.cut(leader.place, primary.place) : undefined;
+    replica?.crash("process");
     await stage.pass(between(random, 0, 1500));
-    await this.#expectWrites(this.#shards.map(({ key }) => key));
+    const keys = this.#shards.map(({ key }) => key);
+    await this.#write(keys, 3000);
+    heal?.();
+    await this.#expectWrites(keys);
   }
 
-  #cutPower(): void {
-    const { masters, nodes } = this.#stage.parts;
+  /** Stops all machines, or only the nodes of one shard. */
+  async #cutPower(): Promise<void> {
+    const { masters, nodes, network, coverage } = this.#stage.parts;
     const holdersOf = ({ copies }: ShardRecord): string[] =>
       copies
         .filter(({ state, nodeId }) => state === "STARTED" && this.#isUp(nodeId))
         .map(({ nodeId }) => nodeId);
     this.#holders = new Map(this.#shards.map(({ key, shard }) => [key, holdersOf(shard)]));
-    for (const master of masters) master.crash(pick(this.#random, ["lost", "torn", "any"]));
-    for (let at = 0; at < nodes.count; at += 1) nodes.kill(at, "power");
+    const isRack = chance(this.#random, 0.4);
+    if (isRack) coverage.count("power failure: one rack");
+    else for (const master of masters) master.crash(pick(this.#random, ["lost", "torn", "any"]));
+    const stoppedIds = isRack ? (this.#holders.get("0") ?? []) : nodes.capableIds;
+    for (const nodeId of stoppedIds) nodes.node(nodeId)?.crash("power");
+    if (!isRack) return;
+    // The leader notices a silent node some seconds after one that refuses connections.
+    const silent = nodes.node(pick(this.#random, ["", ...stoppedIds]));
+    const heals = masters.flatMap(({ place }) => (silent ? network.cut(place, silent.place) : []));
+    await this.#stage.pass(3000);
+    for (const heal of heals) heal();
   }
 
   async #startSome(nodesCount: number): Promise<void> {
@@ -138,11 +160,16 @@ export class PowerFailures {
     await this.#expectWrites(this.#shards.filter(isHeld).map(({ key }) => key));
   }
 
-  /** Writes to these shards until each has acknowledged a document. */
   async #expectWrites(keys: readonly string[]): Promise<void> {
+    const isServed = await this.#write(keys, servedWithinMs);
+    this.#stage.expect(isServed, "each shard with a complete copy accepts a write");
+  }
+
+  /** Returns true as soon as each of these shards has acknowledged a document. */
+  async #write(keys: readonly string[], withinMs: number): Promise<boolean> {
     const stage = this.#stage;
     const open = new Set(keys);
-    const endMs = stage.nowMs + servedWithinMs;
+    const endMs = stage.nowMs + withinMs;
     while (open.size > 0 && stage.nowMs < endMs) {
       for (const { index, shard, key } of this.#shards) {
         if (!open.has(key) || !this.#isUp(primaryOf(shard)?.nodeId ?? "")) continue;
@@ -151,6 +178,6 @@ export class PowerFailures {
       }
       await stage.pass(writeEveryMs);
     }
-    stage.expect(open.size === 0, "each shard with a complete copy accepts a write");
+    return open.size === 0;
   }
 }

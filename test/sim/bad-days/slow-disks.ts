@@ -25,6 +25,7 @@ export class SlowDisks {
   readonly #stage: Stage;
   readonly #random: Random;
   readonly #all: readonly number[];
+  #candidateSinceMs = new Map<number, number>();
 
   constructor(stage: Stage, random: Random) {
     this.#stage = stage;
@@ -40,6 +41,7 @@ export class SlowDisks {
       () => sharedMs,
       () => between(random, 1, syncMsMax),
       () => syncMsMax ** between(random, 0, 1),
+      () => pick(random, [1, syncMsMax]),
     ]);
     for (const master of masters) master.diskConditions.extraMs = drawSyncMs();
     network.conditions.extraDelayMs = pick(random, [0, 500, between(random, 0, 500)]);
@@ -99,14 +101,31 @@ export class SlowDisks {
     const syncMs = Math.max(...connected.map((one) => this.#syncMsOf(one)));
     const unitMs = 1000 + syncMs + stage.parts.network.conditions.extraDelayMs;
     const startMs = stage.nowMs;
+    // A candidacy that has begun earlier is not checked.
+    this.#candidateSinceMs = new Map(connected.map((one) => [one, -Infinity]));
     await stage.until(
       `a majority elects a leader, with ${this.#conditions},`,
       electionFactorMax * unitMs,
-      () => this.#leaderAmong(connected) !== undefined,
+      () => {
+        for (const one of connected) this.#checkCandidate(one);
+        return this.#leaderAmong(connected) !== undefined;
+      },
     );
     const factor = Math.ceil((stage.nowMs - startMs) / unitMs);
     if (factor > 0) stage.parts.coverage.count(`slow disks: elected within factor ${factor}`);
     return this.#leaderAmong(connected) ?? 0;
+  }
+
+  /** Nobody can vote for a candidate before its own vote is on disk. */
+  #checkCandidate(number: number): void {
+    const stage = this.#stage;
+    const { role } = stage.machine(number).standing() ?? {};
+    const sinceMs = this.#candidateSinceMs.get(number);
+    if (role === "candidate") this.#candidateSinceMs.set(number, sinceMs ?? stage.nowMs);
+    else this.#candidateSinceMs.delete(number);
+    if (role !== "preCandidate" || sinceMs === undefined) return;
+    const hasWaited = stage.nowMs - sinceMs >= 0.9 * this.#syncMsOf(number);
+    stage.expect(hasWaited, `${number} waits for its own vote, with ${this.#conditions}`);
   }
 
   /** A leader counts once it has committed an entry. */

@@ -16,6 +16,8 @@ interface Retention {
   readonly keep?: string;
   /** Adds a state in which an expired index waits for two hours. */
   readonly lingers?: boolean;
+  /** Counts the time in the first state, and has another action before the deletion. */
+  readonly byStateAge?: boolean;
 }
 
 export class DrillIndex {
@@ -42,12 +44,15 @@ export class DrillIndex {
       ...(rollsOver ? [{ rollover: { min_index_age: "1d" } }] : []),
       ...(archives ? [snapshotAction] : []),
     ];
-    const expiry = { state_name: lingers ? "cold" : "last", conditions: { min_index_age: keep } };
+    const { byStateAge = false } = retention;
+    const conditions = byStateAge ? { min_state_age: keep } : { min_index_age: keep };
+    const last = [...(byStateAge ? [{ read_only: {} }] : []), { delete: {} }];
+    const expiry = { state_name: lingers ? "cold" : "last", conditions };
     const exit = { state_name: "last", conditions: { min_state_age: "2h" } };
     await putPolicy(this.#scene, name, [
       { name: "hot", actions, transitions: [expiry] },
       ...(lingers ? [{ name: "cold", actions: [], transitions: [exit] }] : []),
-      { name: "last", actions: [{ delete: {} }], transitions: [] },
+      { name: "last", actions: last, transitions: [] },
     ]);
     await this.#scene.wait(200);
   }

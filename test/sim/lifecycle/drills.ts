@@ -1,7 +1,7 @@
 /** Sequences that put one rule for deleting to the test. Afterwards, the index must be deleted. */
 import { encodeItems, partName } from "../../../src/node/library/snapshots/chain-format.js";
 import { aliasAdd, aliasRemove, indexAliases, indexCreate } from "../../support/state/commands.js";
-import { pick } from "../seeded.js";
+import { pick, chance } from "../seeded.js";
 import { minuteMs, repository } from "../snapshots/config.js";
 import type { Rule } from "../snapshots/faulty-store.js";
 import { dayMs } from "./config.js";
@@ -66,16 +66,21 @@ const ofProtections: Drills = {
   /** The old retention has ended before the restore, or ends while the deletions are held. */
   forgottenRetention: async (index, stage) => {
     const { scene } = stage;
-    await index.retire();
+    const byStateAge = chance(scene.random, 0.5);
+    await index.retire({ byStateAge });
     const restore = backUp(stage);
-    await index.putPolicy({ keep: "3650d" });
+    await index.putPolicy({ byStateAge, keep: "3650d" });
     scene.skip(pick(scene.random, [28 * dayMs, 40 * dayMs]));
     await restore();
     scene.skip(2 * dayMs);
     await index.expectKept(3);
     await index.untilWait("held_deletion");
     await index.expectFinding("deletions_held", index.target);
-    await index.putPolicy({ keep: "3650d" });
+    const { indices } = await scene.insist("ExplainLifecycle", { indices: [index.name] });
+    const deletedAtMs = indices[0]?.timeline.find(({ action }) => action === "delete")?.at_ms ?? 0;
+    const isAfterHold = deletedAtMs >= (scene.waitOf(index.name)?.untilMs ?? Infinity);
+    scene.findings.expect(isAfterHold, "preview", () => "it omits the held deletion");
+    await index.putPolicy({ byStateAge, keep: "3650d" });
     await scene.confirmDeletions();
     await index.expectKept(3);
     await index.putPolicy();

@@ -102,6 +102,14 @@ const ofOldBackups: readonly Bug[] = [
     needs: "forgottenRetention",
   },
   {
+    name: "clock-jump-ends-hold",
+    mode: "snapshots",
+    file: "master/state/settings/held-deletions.ts",
+    find: " || lateMs > holdLatenessMsMax",
+    replace: "",
+    needs: "forgottenRetention",
+  },
+  {
     name: "old-repository-sweeps-deleted-snapshot",
     mode: "snapshots",
     file: "master/leader/snapshots/sweep-rules.ts",

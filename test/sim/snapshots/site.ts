@@ -37,7 +37,7 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
   lastError = "";
   #depose: () => void;
   #clientsCount = 100;
-  #restore = { sinceMs: -Infinity, commandsCount: 0 };
+  #restore = { sinceMs: -Infinity, isConfirmed: false };
 
   constructor(cluster: DevNodeCluster, config: Config, other?: Site) {
     super(cluster, config, other ? "m" : "n");
@@ -141,21 +141,21 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
     const settings = withHeldDeletions(backup.settings, sinceMs);
     const restored = { ...withoutUnfinishedSnapshots(backup), settings };
     await cluster.restore(restored, counters, { arrived: () => [...nodes] });
-    this.#restore = { sinceMs, commandsCount: cluster.plane.appliedCommands.length };
+    this.#restore = { sinceMs, isConfirmed: false };
   }
 
-  confirmDeletions(): Promise<unknown> {
-    return this.call("UpdateClusterSettings", { changes: [{ key: heldDeletionsKey }] });
+  /** The call can take effect before its response, and after a restore that overtakes it. */
+  async confirmDeletions(): Promise<void> {
+    this.#restore.isConfirmed = true;
+    await this.call("UpdateClusterSettings", { changes: [{ key: heldDeletionsKey }] });
+    this.#restore.isConfirmed = true;
   }
 
   /** Must be called when a policy deletes something. */
   checkHold(subject: string): void {
-    const { sinceMs, commandsCount } = this.#restore;
+    const { sinceMs, isConfirmed } = this.#restore;
     const { plane } = this.cluster;
     if (sinceMs === -Infinity) return;
-    const isConfirmed = plane.appliedCommands
-      .slice(commandsCount)
-      .some((one) => one.kind === "cluster.settings" && heldDeletionsKey in one.changes);
     this.coverage.count(`deletion: after the ${isConfirmed ? "confirmation" : "hold"}`);
     const isAllowed = isConfirmed || plane.nowMs() >= sinceMs + announcedHoldMs;
     this.findings.expect(isAllowed, "old rule", () => `restored masters delete ${subject}`);

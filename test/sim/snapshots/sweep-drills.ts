@@ -192,6 +192,9 @@ export const sweepDrills: Readonly<Record<string, Drill>> = {
     const isNamed = /policy often would delete \d+ snapshots/.test(held?.consequences.join() ?? "");
     home.findings.expect(isNamed, "finding", () => `it says ${held?.consequences.join()}`);
     const oldest = scheduledIds(stage)[0] ?? "";
+    await scheduledSnapshot(stage, monthMs);
+    const isListed = scheduledIds(stage).includes(oldest);
+    home.findings.expect(isListed, "old rule", () => "a jump of the clock ends the hold");
     if (chance(random, 0.5)) await home.confirmDeletions();
     else skipTime(stage, announcedHoldMs);
     await home.until("the retention applies", () => !scheduledIds(stage).includes(oldest));
@@ -207,6 +210,7 @@ export const sweepDrills: Readonly<Record<string, Drill>> = {
     const changes = { "cluster.routing.allocation.exclude._name": null };
     await home.propose({ kind: "cluster.settings", changes });
     await untilStarted(stage, home);
+    await home.confirmDeletions();
   },
 };
 

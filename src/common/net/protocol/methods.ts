@@ -157,7 +157,7 @@ const table = {
   RemoveNode: { permission: "operate", runsOn: "leader" },
   ListRecoveries: { permission: "read", runsOn: "leader", retry: "always", isLocal: true },
   AdoptIndex: { permission: "operate", runsOn: "leader", isLocal: true },
-  AdoptAllIndices: { permission: "administer", runsOn: "leader" },
+  AdoptAllIndices: { permission: "administer", runsOn: "leader", isLocal: true },
   DiscardIndex: { permission: "operate", runsOn: "leader", isLocal: true },
   ListDeletedIndices: { permission: "read", runsOn: "member", retry: "by-client" },
   UndeleteIndex: { permission: "operate", runsOn: "member", isLocal: true },

@@ -388,7 +388,7 @@ function statusFindings({ memberStatus, moveAdmin }: OwnFindingsDeps): Finding[]
 
 function slowDiskFinding(waitedMs: number): Finding {
   return newFinding("master_disk_slow", {
-    text: `The disk is slow: the log has waited ${String(Math.round(waitedMs / 1000))} s for a sync`,
+    text: `The disk is slow: the log has waited up to ${String(Math.round(waitedMs / 1000))} s for a sync`,
     consequences: ["Changes and elections wait for the disks of most masters"],
     advice: "Move other load off this disk, or move the data directory to a faster one",
   });

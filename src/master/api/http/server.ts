@@ -319,8 +319,8 @@ function rejectSchemas(): never {
 }
 
 /** Adds the rules for requests that a data node has forwarded. */
-function serveDataNodes(app: FastifyInstance, { controlPlane }: Deps): void {
-  rejectOtherClusters(app, controlPlane);
-  reserveDanglingNames(app, controlPlane);
-  sendChangeVersions(app, controlPlane);
+function serveDataNodes(app: FastifyInstance, deps: Deps): void {
+  rejectOtherClusters(app, deps.controlPlane);
+  reserveDanglingNames(app, deps);
+  sendChangeVersions(app, deps.controlPlane);
 }

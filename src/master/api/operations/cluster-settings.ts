@@ -33,6 +33,7 @@ import { isExclusionKey } from "../../state/settings/voting-exclusions.js";
 import { excludedNodeWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
 import { runInSlicesIfLong } from "../slicer.js";
+import { heldDeletionsKey } from "../../state/settings/held-deletions.js";
 
 /** Returns all settings that this release defines, and any others that have a stored value. */
 export async function getClusterSettings(
@@ -146,6 +147,8 @@ async function respond(
 ): Promise<ResponseOf<"UpdateClusterSettings">> {
   const keys = sortedStrings(write.keys).filter((key) => !isHiddenEntry(key));
   const fields = { event: "cluster-settings-changed", keys: keys.join(" "), origin };
+  if (write.keys.includes(heldDeletionsKey))
+    deps.log.warn({ event: "deletions-confirmed", origin }, "automatic deletions continue");
   deps.log.info(fields, "cluster settings were changed");
   const { state } = deps.controlPlane.local();
   const excluded = await runInSlicesIfLong(

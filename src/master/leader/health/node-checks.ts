@@ -25,6 +25,7 @@ import type { Session } from "../session.js";
 import { discountPause, isNewVerdict, isSurelyHealthy, verdictOf } from "./liveness.js";
 import type { Logger } from "../../../common/base/log.js";
 import { sortedStrings } from "../../../common/base/sorted.js";
+import { HoldKeeper } from "../restore/hold-keeper.js";
 
 export type NodeChecksDeps = DiskGuardDeps &
   IntentKeeperDeps &
@@ -37,6 +38,7 @@ export class NodeChecks {
   readonly #diskGuard: DiskGuard;
   readonly #intents: IntentKeeper;
   readonly #deleted: DeletedIndices;
+  readonly #hold: HoldKeeper;
   readonly #missing: MissingDeletedCopies;
   readonly #expiry: SettingsExpiry;
   readonly #versions: VersionWatch;
@@ -50,6 +52,7 @@ export class NodeChecks {
     this.#diskGuard = new DiskGuard(session);
     this.#intents = new IntentKeeper(session);
     this.#deleted = new DeletedIndices(session);
+    this.#hold = new HoldKeeper(session);
     this.#missing = new MissingDeletedCopies(session);
     this.#expiry = new SettingsExpiry(session);
     this.#versions = new VersionWatch(session.log);
@@ -128,6 +131,7 @@ export class NodeChecks {
     this.#runAtMs = nowMs + limits.checkIntervalMs;
     this.#diskGuard.run(nowMs);
     this.#intents.run(nowMs);
+    this.#hold.run(nowMs);
     this.#deleted.run(nowMs);
     this.#missing.run();
     this.#expiry.run(nowMs);

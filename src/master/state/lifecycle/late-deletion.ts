@@ -92,7 +92,7 @@ export function announcementEndMs({ policy, record, facts, nowMs }: Subject): nu
   return nowMs - endMs > deletionLatenessMsMax ? undefined : endMs;
 }
 
-function isIndexAge(condition: Condition | undefined): boolean {
+export function isIndexAge(condition: Condition | undefined): boolean {
   return condition?.kind === "min_index_age" || condition?.kind === "min_rollover_age";
 }
 

@@ -10,6 +10,7 @@ import {
   type LifecyclePolicy,
   type StateSpec,
   stateNamed,
+  type Transition,
 } from "../../../common/model/lifecycle-policy.js";
 import type { IndexRecord } from "../../../common/model/model.js";
 import { stopsWrites } from "../policies/actions.js";
@@ -30,6 +31,7 @@ import {
   isLate,
   raisedAges,
   type Deletion,
+  isIndexAge,
 } from "./late-deletion.js";
 import { isSizeCondition, unsupportedAction, unsupportedCondition } from "./support.js";
 import type { Wait } from "./wait.js";
@@ -163,23 +165,33 @@ function decideTransition(subject: Subject, state: StateSpec): Decision {
   if (deletion === undefined) return step;
   const ages = raisedAges(subject, due.condition);
   if (ages.length > 0) return awaitConditions(subject, ages);
-  return awaitDeletion(subject, deletion, due.to) ?? step;
+  return awaitDeletion(subject, deletion, due) ?? step;
 }
 
 /** The index waits before the transition, so that a corrected policy saves it. */
-function awaitDeletion(subject: Subject, deletion: Deletion, to: string): Decision | undefined {
+function awaitDeletion(
+  subject: Subject,
+  deletion: Deletion,
+  transition: Transition,
+): Decision | undefined {
   const { policy, index, facts, nowMs } = subject;
   const hold = facts.holdAt(nowMs);
-  // Other actions, such as a snapshot, continue while deletions are held.
-  const isHeld = hold !== undefined && stateNamed(policy, to)?.actions[0]?.kind === "delete";
+  const isHeld = hold !== undefined && !takesSnapshotEarly(policy, transition);
   if (!isHeld && !isLate(subject, deletion)) return undefined;
   // A deletion that cannot happen is not announced.
-  const obstacle = deletion.state === to ? obstacleOf(subject, { kind: "delete" }) : undefined;
+  const obstacle =
+    deletion.state === transition.to ? obstacleOf(subject, { kind: "delete" }) : undefined;
   if (obstacle !== undefined) return waiting(obstacle);
   if (hold !== undefined) return isHeld ? waiting(waits.heldDeletionWait(hold.untilMs)) : undefined;
   const endMs = announcementEndMs(subject);
   if (endMs === undefined) return { kind: "announce" };
   return nowMs < endMs ? waiting(waits.lateDeletionWait(index, endMs)) : undefined;
+}
+
+/** Snapshots continue while deletions are held, if a raised age still saves the index afterwards. */
+function takesSnapshotEarly(policy: LifecyclePolicy, { to, condition }: Transition): boolean {
+  const state = stateNamed(policy, to);
+  return state !== undefined && hasAction(state, "snapshot") && isIndexAge(condition);
 }
 
 function awaitConditions(subject: Subject, conditions: readonly Condition[]): Waiting {

@@ -17,6 +17,7 @@ import { type DueStep, hasDocuments, nextStep, type Waiting } from "./next-step.
 import { actionText, conditionsText } from "./texts.js";
 import type { IndexSizes, Timeline, TimelineStep } from "./timeline.js";
 import { doneWait, pausedWait } from "./waits.js";
+import { deletionHold } from "../settings/held-deletions.js";
 
 /** A state has its actions, an announcement and a transition, each after at most three waits. */
 const decisionsCountMax = 4 * limits.policyStatesCountMax * (limits.stateItemsCountMax + 2);
@@ -34,9 +35,11 @@ export function previewIndex(
   if (policy === undefined) {
     return { steps: [], end: index.lifecycle === undefined ? doneWait : pausedWait(index) };
   }
+  const hold = deletionHold(state.settings, nowMs);
   const facts: Facts = {
     ...factsOf(state, index, { sizes, isProven: true }),
     moves: () => ({ misplacedCount: 0, isMoving: false }),
+    holdAt: (atMs) => (hold !== undefined && atMs < hold.untilMs ? hold : undefined),
   };
   return timelineOf(subjectOf(policy, index, facts, nowMs));
 }

@@ -55,6 +55,8 @@ interface HttpPort {
   readonly port: number;
   readonly hasTls: boolean;
   readonly link: GrpcMasterLink;
+  /** Duration of the call that has returned the port. */
+  readonly roundTripMs: number;
 }
 
 /** Idle connections end long before a master would close them, so no request meets that moment. */
@@ -113,7 +115,7 @@ export class Forwarder {
     const request = send({ host, port, agent, method, path, headers, signal });
     request.setTimeout(idleMsOf(path), () => request.destroy(new Error("it is silent")));
     request.on("error", () => undefined);
-    this.#watch(request, master.link).catch(() => undefined);
+    this.#watch(request, master).catch(() => undefined);
     if (body !== undefined && body.length > 0) request.setHeader("content-length", body.length);
     request.end(body);
     try {
@@ -133,7 +135,8 @@ export class Forwarder {
    * A request can wait for hours, but only for a master that responds to other calls. One check is
    * enough after an election, or after this node has turned to another master.
    */
-  async #watch(request: ClientRequest, link: GrpcMasterLink): Promise<void> {
+  async #watch(request: ClientRequest, master: HttpPort): Promise<void> {
+    const { link } = master;
     const ended = new AbortController();
     const { signal } = ended;
     this.#runningCount += 1;
@@ -153,12 +156,12 @@ export class Forwarder {
         failedCount = (await isSilent(masterCallMs)) ? failedCount + 1 : 0;
       }
     };
-    await Promise.race([untilSilent(), this.#untilReplaced(link, isSilent, signal)]);
+    await Promise.race([untilSilent(), this.#untilReplaced(master, isSilent, signal)]);
     if (!signal.aborted) request.destroy(new Error("it has stopped responding"));
   }
 
   async #untilReplaced(
-    link: GrpcMasterLink,
+    { link, roundTripMs }: HttpPort,
     isSilent: (deadlineMs: number) => Promise<boolean>,
     signal: AbortSignal,
   ): Promise<void> {
@@ -167,15 +170,17 @@ export class Forwarder {
       await pause(nodeClock, replacementCheckMs, signal);
       if (fence.record.epoch === known.epoch && masters.current === known.link) continue;
       known = { epoch: fence.record.epoch, link: masters.current };
-      if (await isSilent(replacedMasterCallMs)) return;
+      if (await isSilent(replacedMasterCallMs + 3 * roundTripMs)) return;
     }
   }
 
   /** The call also shows that the master runs. */
   async #portOf(link: GrpcMasterLink): Promise<HttpPort> {
     const limits = { deadlineMs: masterCallMs, signal: this.#node.stopping };
+    const startMs = nodeClock.monotonicMs();
     const { http_port: port, http_has_tls: hasTls } = await link.call("GetAccess", {}, limits);
-    return { host: splitAddress(link.address).host, port, hasTls, link };
+    const roundTripMs = nodeClock.monotonicMs() - startMs;
+    return { host: splitAddress(link.address).host, port, hasTls, link, roundTripMs };
   }
 }
 

@@ -31,7 +31,7 @@ export async function scrollDuringMoves(scene: Scene): Promise<void> {
   const error = await scroll(scene, () => exclude(scene, undefined));
   findings.expect(error === undefined, "balance", () => `a move ends a scroll: ${error?.message}`);
   await until(scene, "the balance moves a copy", () => holders().includes(last));
-  await scroll(scene, () => exclude(scene, last));
+  await scroll(scene, () => scene.wait(5000).then(() => exclude(scene, last)));
   findings.expect(!holders().includes(last), "drain", () => "an exclusion waits for a scroll");
   await exclude(scene, undefined);
 }

@@ -35,7 +35,7 @@ function riseAtReopening(...parameters: Parameters<typeof reopening>): number {
 }
 
 it.each([
-  [featureVersions.heldDeletions, true, nowMs],
+  [featureVersions.heldDeletions, true, nowMs + 10],
   [featureVersions.heldDeletions, false, undefined],
   [featureVersions.heldDeletions - 1, true, undefined],
 ])("with version %i and data loss %s, deletions are held since %s", (version, isLoss, sinceMs) => {

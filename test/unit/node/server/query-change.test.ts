@@ -58,7 +58,11 @@ async function deleteAll(
       return Promise.resolve(Array.from({ length }, () => faults.writes.shift() ?? deleted));
     },
   };
-  const view: Partial<ChangeDeps["view"]> = { indices, activeNodeIds: () => [] };
+  const view: Partial<ChangeDeps["view"]> = {
+    indices,
+    activeNodeIds: () => [],
+    find: () => undefined,
+  };
   const barrier: Partial<ChangeDeps["barrier"]> = { untilCurrent: () => Promise.resolve(true) };
   const node = { router, view, barrier } as ChangeDeps;
   const deps = { ...node, clock, budget: new MemoryBudget(), names: new IndexNames(node) };

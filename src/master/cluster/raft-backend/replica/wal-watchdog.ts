@@ -12,10 +12,14 @@ import {
   syncWatchIntervalMs,
 } from "../../limits.js";
 import { FollowerDelays, type Replication } from "./follower-delays.js";
-import type { WalStats } from "../../../storage/wal/wal.js";
+
+interface WalProgress {
+  readonly oldestQueuedMs: number;
+  readonly batchesCount: number;
+}
 
 export interface WatchedMember {
-  status(): { readonly wal: Pick<WalStats, "oldestQueuedMs" | "batchesCount"> } | undefined;
+  status(): { readonly wal: WalProgress } | undefined;
   /** Undefined unless this member leads. */
   replication(): Replication | undefined;
   handOver(waitMs: number, candidates: readonly MemberId[]): Promise<void>;
@@ -56,7 +60,7 @@ export class WalWatchdog {
     this.#arm();
   }
 
-  /** The wait for the last slow sync, unless that was long ago. */
+  /** The longest wait since the disk became slow, unless its last slow sync was long ago. */
   get slowSyncMs(): number | undefined {
     const { atMs = Number.NEGATIVE_INFINITY, waitedMs } = this.#slowSync ?? {};
     return this.#deps.clock.monotonicMs() - atMs < slowSyncShownMs ? waitedMs : undefined;
@@ -82,7 +86,7 @@ export class WalWatchdog {
       this.#warned = false;
       return;
     }
-    this.#slowSync = { atMs: nowMs, waitedMs };
+    this.#slowSync = { atMs: nowMs, waitedMs: Math.max(waitedMs, this.slowSyncMs ?? 0) };
     if (!this.#warned) {
       this.#warned = true;
       this.#deps.log.warn({ event: "disk-slow", waitedMs }, "syncing the Raft log to disk is slow");

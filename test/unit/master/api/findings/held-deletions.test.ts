@@ -4,7 +4,10 @@ import { expect, it } from "vitest";
 import { initialState } from "../../../../../src/common/model/model.js";
 import { parseAdminArguments } from "../../../../../src/cli/command-line/arguments.js";
 import { heldDeletionFindings } from "../../../../../src/master/api/findings/held-deletion-findings.js";
-import { holdEntry } from "../../../../../src/master/state/settings/held-deletions.js";
+import {
+  holdEntry,
+  heldDeletionsKey,
+} from "../../../../../src/master/state/settings/held-deletions.js";
 
 type Facts = Parameters<typeof heldDeletionFindings>[0];
 
@@ -48,7 +51,10 @@ it("names each policy that deletes, what it would delete, and the end of the wai
   ]);
   for (const line of findings.flatMap(({ commands }) => commands))
     expect(parseAdminArguments(line.split(" ")).kind).toBe("command");
-  expect(findingsAfter(72, state)).toEqual([]);
+  for (const text of ["1e20", "", "soon", "9".repeat(30)]) {
+    const [finding] = findingsAfter(0, { ...state, settings: { [heldDeletionsKey]: text } });
+    expect(finding?.text).toContain("until 2030-01-04T00:00:00Z");
+  }
 });
 
 it("is absent if nothing is held, unless an adoption has stopped the snapshots", () => {
