@@ -63,6 +63,18 @@ it("a restored master keeps the names of later indices free, and can undo a dele
   expect((await send(cluster.node(), "PUT /late/_doc/x", {})).status).toBe(201);
 });
 
+it("the error about a dangling index on a stopped node names the ways out", async () => {
+  const restore = await backUp();
+  await cluster.createIndex("late", oneCopy);
+  const holder = await holderOf(cluster, "late", "p");
+  await restore();
+  await holder.process.kill();
+  const other = cluster.nodes.find((node) => node !== holder) ?? holder;
+  await expect
+    .poll(async () => JSON.stringify((await send(other, "POST /late/_doc", line)).body))
+    .toMatch(new RegExp(`Start that node.*node remove ${holder.nodeId}`));
+});
+
 it("a restored master names its held deletions, until the operator confirms them", async () => {
   const expiry = { state_name: "old", conditions: { min_index_age: "1s" } };
   const states = [

@@ -5,9 +5,10 @@ import { promisify } from "node:util";
 
 import { expect, it, onTestFinished } from "vitest";
 
-import { send } from "../support/node/http-requests.js";
+import { send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually } from "../support/processes.js";
+import { PausableProxy } from "../support/kubernetes/pausable-proxy.js";
 
 it("a data node and the CLI continue with another master", { timeout: 180_000 }, async () => {
   const cluster = await ProcessCluster.start(3, 1, { adaptsElectionTimeout: true });
@@ -57,6 +58,29 @@ it.each([
   for (const master of others) master.signal("SIGCONT");
   // The regular checks of the master would need 12 s.
   expect(await Promise.race([changing, sleep(10_000, "still waiting")])).not.toBe("still waiting");
+});
+
+it("an election ends no forwarded change on a slow link", { timeout: 180_000 }, async () => {
+  const cluster = await ProcessCluster.start(3, 0);
+  onTestFinished(() => cluster.close());
+  const transferTo = (number: number): Promise<unknown> => {
+    const endpoint = ["--endpoint", cluster.grpcAddress(0)];
+    const { nodeId } = cluster.config(number);
+    return promisify(execFile)(adminProgram, ["member", "transfer", nodeId, ...endpoint]);
+  };
+  await transferTo(1);
+  const link = await PausableProxy.open(cluster.config(0).grpcPort);
+  onTestFinished(() => {
+    link.close();
+  });
+  const node = await cluster.launch("n1", ["--master", `127.0.0.1:${link.port}`]);
+  await cluster.untilNodesReported(1);
+  await untilReady(node);
+  link.delayMs = 500;
+  const creating = send(node, "PUT /books?wait_for_active_shards=2&timeout=9s");
+  await sleep(3500);
+  await transferTo(2);
+  expect((await creating).status).toBe(200);
 });
 
 // The node makes several calls for one request, and its master can freeze before each of them.

@@ -266,7 +266,7 @@ async function readFindings(context: CommandContext): Promise<Report> {
     if (report === undefined) return last ?? olderReleaseReport(context);
     last = report;
     if (withLeader !== undefined || (hasAskedAll && clock.monotonicMs() >= endMs)) return report;
-    // The masters that were asked can be cut off from a leader that the others follow.
+    // The known masters can be cut off from a leader that the others follow.
     await (hasAskedAll ? pause(clock, retryMs) : client.discover(ownViewMs));
     hasAskedAll = true;
   }

@@ -51,7 +51,7 @@ export function simulatePowerFailures(
   return simulateWith(seed, config, noPlan, (stage) => new PowerFailures(stage, random).run());
 }
 
-export function simulateSlowDisks(seed: number): Promise<Outcome> {
+function simulateSlowDisks(seed: number): Promise<Outcome> {
   const random = streamOf(seed, "slow disks");
   // Reads are as slow as syncs here, so a snapshot of a few entries would never arrive in time.
   const snapshot = { entriesCount: 8192, logBytes: 2 ** 30, trailingEntries: 1024 };

@@ -116,7 +116,7 @@ export class SlowDisks {
     return this.#leaderAmong(connected) ?? 0;
   }
 
-  /** Nobody can vote for a candidate before its own vote is on disk. */
+  /** A candidate requests no votes before its own one is on disk. */
   #checkCandidate(number: number): void {
     const stage = this.#stage;
     const { role } = stage.machine(number).standing() ?? {};

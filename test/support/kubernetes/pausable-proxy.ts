@@ -6,6 +6,8 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 export class PausableProxy {
+  /** Delays the data in each direction. It may only grow. */
+  delayMs = 0;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   #isCut = false;
@@ -45,7 +47,10 @@ export class PausableProxy {
 
   #forward(from: Socket, to: Socket): void {
     this.#sockets.add(from);
-    from.on("data", (bytes) => to.write(bytes));
+    from.on("data", (bytes) => {
+      if (this.delayMs === 0) to.write(bytes);
+      else setTimeout(() => to.write(bytes), this.delayMs);
+    });
     from.on("end", () => to.end());
     from.on("error", () => to.destroy());
     from.on("close", () => {
