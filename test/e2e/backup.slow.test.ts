@@ -21,6 +21,7 @@ import { runBlock, type BlockOutput, type BlockOptions } from "../support/page-c
 import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 import { expectOnEachCopy, searchIds, writeDocuments } from "../support/written-documents.js";
+import { heldDeletionsKey } from "../../src/master/state/settings/held-deletions.js";
 
 const page = "docs/backup.md";
 
@@ -116,13 +117,18 @@ async function untilGreen(): Promise<void> {
 
 /**
  * The hash of all items of a backup but the cluster's own record. Data nodes register again with
- * new masters, which is counted and no difference.
+ * new masters, which is counted and no difference. Neither is the hold of deletions.
  */
 async function hashOf(file: string): Promise<string> {
   const items: Item[] = [];
   for await (const some of (await openBackup(createDisk(), file)).pages) {
     for (const [key, value] of some) {
       if (key === "meta") continue;
+      if (key === "settings") {
+        const entries = Object.entries(JSON.parse(value) as object);
+        items.push([key, JSON.stringify(entries.filter(([one]) => one !== heldDeletionsKey))]);
+        continue;
+      }
       const isNode = key.startsWith("node/");
       const node = isNode && { ...(JSON.parse(value) as NodeRecord), incarnation: 0 };
       items.push([key, node === false ? value : JSON.stringify(node)]);
@@ -208,6 +214,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
   it("turn a dangling shard copy into the primary after a restore", async () => {
     const late = join(cluster.directory, "data-3");
     cpSync(join(cluster.directory, "n1"), late, { recursive: true });
+    rmSync(join(late, "node-id.json"));
     for (const folder of readdirSync(join(late, "shards"))) {
       const file = join(late, "shards", folder, "shard.json");
       const stored = JSON.parse(readFileSync(file, "utf8")) as { readonly record: object };

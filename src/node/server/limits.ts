@@ -114,6 +114,8 @@ export const refreshWaitMs = 1_000;
 export const refreshPauseMs = 5_000;
 /** A forwarded request is given up earlier if its master fails this many checks in a row. */
 export const masterChecksCountMax = 2;
+/** No check starts before this time, so that a change survives a short pause of its master. */
+export const forwardPatienceMs = 2000;
 /** Interval at which such a request looks for another master, and the least time for the check. */
 export const replacementCheckMs = 200;
 export const replacedMasterCallMs = 1000;

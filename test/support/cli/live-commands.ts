@@ -124,6 +124,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "index purge a", output: /an index with this name exists/, exit: refused },
   { line: "debug bundle {scratch}/bundle.gz", output: /^\S+bundle\.gz$/m },
   { line: "debug log-level debug --for 1m", output: /^log level of m1: debug until .* info$/ },
+  { line: "cluster confirm-deletions", output: /^no deletion was waiting/ },
   { line: "cluster rewrite", output: /but this cluster uses Raft/, exit: refused },
   {
     line: "cluster move --to kubernetes",

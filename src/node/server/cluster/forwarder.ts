@@ -37,6 +37,7 @@ import {
   masterChecksCountMax,
   replacementCheckMs,
   replacedMasterCallMs,
+  forwardPatienceMs,
 } from "../limits.js";
 
 export interface Forwarded {
@@ -166,7 +167,9 @@ export class Forwarder {
     signal: AbortSignal,
   ): Promise<void> {
     const { fence, masters } = this.#node;
-    for (let known = { epoch: fence.record.epoch, link }; !signal.aborted;) {
+    let known = { epoch: fence.record.epoch, link };
+    await pause(nodeClock, forwardPatienceMs, signal);
+    while (!signal.aborted) {
       await pause(nodeClock, replacementCheckMs, signal);
       if (fence.record.epoch === known.epoch && masters.current === known.link) continue;
       known = { epoch: fence.record.epoch, link: masters.current };

@@ -70,6 +70,8 @@ it("an adoption does not trust a reset primary that the lost masters have used",
   await shard.fill(1, 4);
   replica.crash("process");
   await cluster.clock.advance(settleMs);
+  // A probe during the restart would give the primary a new term, which an adoption trusts.
+  cluster.pauseLeader(500);
   primary.crash("process");
   reset();
   shard.start(primary);

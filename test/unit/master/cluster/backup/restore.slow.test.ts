@@ -37,6 +37,7 @@ import { KubernetesCluster } from "../../../../support/kubernetes/kubernetes-clu
 import { ModelEnvironment } from "../../../../support/kubernetes/environments.js";
 import { VirtualClock } from "../../../../support/virtual-clock.js";
 import { indexCreate } from "../../../../support/state/commands.js";
+import { heldDeletionsKey } from "../../../../../src/master/state/settings/held-deletions.js";
 
 const timeout = 60_000;
 let folder = "";
@@ -194,7 +195,9 @@ describe("a cluster with a backup", { timeout }, () => {
       expect(members.member(at).clusterUuid).toBe(clusterUuid);
       expect(old).not.toContain(members.idOf(at));
       const { state } = members.plane(at).local();
-      expect(hashOf(state)).toBe(hashOf(before));
+      const { [heldDeletionsKey]: heldSince, ...settings } = state.settings;
+      expect(heldSince).toBeDefined();
+      expect(hashOf({ ...state, settings })).toBe(hashOf(before));
       expect(state.backups).toMatchObject([{ version: 1 }]);
       expect(state.version).toBeGreaterThan(before.version + 1_000_000);
     }
