@@ -68,6 +68,7 @@ describe("the simulator", () => {
     ["dozens of calls for one document wait for a failover", "snapshots", 12432038],
     ["a backup has an index that will get disk format 2 with its first copy", "documents", 3156],
     ["an unmapped path has numbers in only one of two shards", "documents", 930930613],
+    ["an adoption begins before a restarted node has registered", "documents", 41],
     ["an empty primary is forced on a full disk", "system", 887269311],
     ["a move follows a cancelled copy whose objects were deleted", "disaster", 477658109],
   ] as const)("passes a run in which %s (--mode %s --seed %i)", async (_, name, seed) => {

@@ -26,7 +26,7 @@ export async function confirmDeletions(given: CommandContext): Promise<void> {
   const { findings } = await client.read("ListFindings", {}, callBudgetMs(given));
   const held = findings.find(({ kind }) => kind === "deletions_held")?.consequences ?? [];
   for (const line of held) say(line, given);
-  const context = held.length === 0 ? given : await confirmed("Let the deletions continue?", given);
+  const context = await confirmed("Let policies delete again?", given);
   // A hold without a finding would still apply to a policy that is created later.
   const request = { changes: [{ key: heldDeletionsKey }], owner: userName };
   const call = changeCall("status", context);

@@ -74,6 +74,7 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ],
   ["member replace m2 m9:9300 --no-wait", /^Replace m2 .*permanently with .* m9:9300/],
   ["upgrade finish", /^Older releases cannot read .*Finish the upgrade/],
+  ["cluster confirm-deletions", /^Let policies delete again/],
   ["node rollout --timeout 1s false {node}", /^Restart 2 data nodes/],
   ["index delete logs", /^Delete index logs and all its documents/],
   ["index purge old", /^Permanently delete the documents of the deleted index old/],

@@ -37,7 +37,7 @@ import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { type IndexFacts, indexFactsOf } from "./node-queries.js";
 import { type DanglingIndex, type Survey, surveyNodes } from "./node-survey.js";
-import { holdEntry } from "../../state/settings/held-deletions.js";
+import { takeOver } from "./takeover.js";
 
 type Request = HandlerRequest<"AdoptAllIndices">;
 
@@ -65,8 +65,7 @@ export async function adoptAllIndices(
   if (!request.dry_run) {
     requireCertain(plan);
     if (takeover !== undefined) {
-      await write({ kind: "cluster.settings", changes: holdEntry(nowMsOf(deps)) });
-      await write(takeover);
+      await takeOver(takeover, context, deps);
       const fields = { clusterUuid: takeover.clusterUuid, origin: context.origin };
       deps.log.warn(
         { event: "cluster-adopted", ...fields },

@@ -46,6 +46,7 @@ import {
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { indexFactsOf, type ShardHolding, withCurrentPrimaries } from "./node-queries.js";
+import { takeOver } from "./takeover.js";
 
 type Request = HandlerRequest<"AdoptIndex">;
 
@@ -110,7 +111,7 @@ export async function adoptIndex(
     requireDryRunSucceeds(command, state, deps);
     return { ...response, cluster_version: state.version };
   }
-  if (takeover !== undefined) await deps.writer.write(takeover, writeOptions(context));
+  if (takeover !== undefined) await takeOver(takeover, context, deps);
   const { version } = await deps.writer.write(command, writeOptions(context));
   if (takeover !== undefined)
     await deps.writer.write({ kind: "cluster.adopted" }, writeOptions(context));

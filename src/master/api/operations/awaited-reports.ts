@@ -36,8 +36,10 @@ export async function awaitReports(
 function isPending(nodeId: string, { controlPlane, leaderQueries }: AllocationDeps): boolean {
   const stats = leaderQueries.nodeStats(nodeId);
   if (stats === undefined) return false;
-  const isHealthy = controlPlane.local().state.nodes.get(nodeId)?.status === "healthy";
-  if (!isHealthy && !stats.isReachable) return false;
+  const { status, dangling = [] } = controlPlane.local().state.nodes.get(nodeId) ?? {};
+  // A node that has restarted is unhealthy until its registration is committed.
+  const isExpected = status === "healthy" || (status === "unhealthy" && dangling.length > 0);
+  if (!isExpected && !stats.isReachable) return false;
   return (
     stats.awaitsDanglingList === true || leaderQueries.reportedCopies(nodeId, "") === undefined
   );
