@@ -59,7 +59,7 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "change-ignores-a-failed-page",
     file: "node/server/changes/query-change.ts",
-    find: "this.#progress.addError(itemError(error));",
+    find: "this.#progress.addError(explained(itemError(error)));",
     replace: "",
     foundBy: "completeness",
   },

@@ -23,8 +23,8 @@ const ofDeletions: readonly Bug[] = [
   {
     name: "sweep-ignores-keep-deleted-for",
     file: "master/leader/snapshots/sweep-rules.ts",
-    find: "Math.min(...markersMs) + keepDeletedMs",
-    replace: "Math.min(...markersMs)",
+    find: "deletedAtMs + keepDeletedMs",
+    replace: "deletedAtMs",
     foundBy: "restorable",
     needs: "sharedChain",
   },
