@@ -74,6 +74,22 @@ export function shardRefProblem(ref: ShardRef): Rejection | undefined {
   );
 }
 
+/** Checks a command of the leader whose items each hold for one version of a shard. */
+export function versionedShardsProblem(command: {
+  readonly epoch: number;
+  readonly items: readonly (ShardRef & { readonly expectedShardVersion: number })[];
+}): Rejection | undefined {
+  return (
+    naturalProblem("epoch", command.epoch) ??
+    batchProblem(
+      command.items,
+      (item) =>
+        shardRefProblem(item) ??
+        naturalProblem("expected shard version", item.expectedShardVersion),
+    )
+  );
+}
+
 export function indexUuidProblem(uuid: string): Rejection | undefined {
   return wordProblem("index uuid", uuid, limits.uuidLengthMax);
 }

@@ -5,7 +5,7 @@ import { type Draft, findShard, inEpoch, shardRejection, versionConflict } from 
 import { withOutdated } from "../indices/lost-replicas.js";
 import { activePrimary } from "../indices/shard-copies.js";
 import { accepted, doneItems, isRejection, type ItemResult, rejected } from "../outcome.js";
-import { batchProblem, naturalProblem, shardRefProblem } from "../validation.js";
+import { versionedShardsProblem } from "../validation.js";
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
@@ -26,14 +26,7 @@ const itemCodec = object<OutdatedItem>({ ...shardRefFields, expectedShardVersion
 export const lostReplicaCommands: CommandTable<ShardOutdated> = {
   "shard.outdated": {
     codec: { epoch: natural, items: list(itemCodec) },
-    validate: ({ epoch, items }) =>
-      naturalProblem("epoch", epoch) ??
-      batchProblem(
-        items,
-        (item) =>
-          shardRefProblem(item) ??
-          naturalProblem("expected shard version", item.expectedShardVersion),
-      ),
+    validate: versionedShardsProblem,
     apply: inEpoch((draft, { items }) => doneItems(items.map((item) => outdate(draft, item)))),
     since: introducedBy("lostReplicas", "removing lost replicas from the in-sync set"),
   },

@@ -75,6 +75,7 @@ import {
   nodeIdProblem,
   shardRefProblem,
   wordProblem,
+  versionedShardsProblem,
 } from "../validation.js";
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -239,14 +240,7 @@ export const shardReportCommands: CommandTable<
   },
   "shard.noPlace": {
     codec: { epoch: natural, items: list(noPlaceItemCodec) },
-    validate: ({ epoch, items }) =>
-      naturalProblem("epoch", epoch) ??
-      batchProblem(
-        items,
-        (item) =>
-          shardRefProblem(item) ??
-          naturalProblem("expected shard version", item.expectedShardVersion),
-      ),
+    validate: versionedShardsProblem,
     apply: inEpoch((draft, { items }) =>
       doneItems(items.map((item) => updateNoPlace(draft, item))),
     ),
