@@ -144,6 +144,8 @@ const flags = {
   at: { value: "TIME", text: "latest, or a time with its zone, such as 2026-03-14T10:30+01:00" },
   snapshot: { value: "NAME", text: "snapshot to restore (the newest one before --at)" },
   replace: { text: "delete an existing index with the same name" },
+  partial: { text: "skip the indices that lack a shard in their snapshot" },
+  "without-indices": { text: "with --all, restore no index" },
   cluster: { value: "UUID", text: "use the snapshots of this cluster, from 'snapshot list'" },
   rollover: { value: "TIME", text: "start a new index after this time" },
   "rollover-size": { value: "SIZE", text: "also start one when a shard has this size, or none" },

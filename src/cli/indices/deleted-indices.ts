@@ -10,6 +10,7 @@ import {
   warn,
 } from "../context.js";
 import { renderTable, right, timeText } from "../output/table.js";
+import { isTemporary } from "../connection/call-failures.js";
 
 export async function listDeleted(context: CommandContext): Promise<void> {
   const response = await context.client.read("ListDeletedIndices", {}, callBudgetMs(context));
@@ -40,6 +41,25 @@ export async function undeleteIndex(
   warn(response.warnings, context);
   if (newName === undefined || name === newName) return;
   warn(["the master runs a release before 0.7, and has ignored --as"], context);
+}
+
+/** Must be called before a deletion. A role that may delete need not be able to read settings. */
+export async function warnIfDeletionIsFinal(context: CommandContext): Promise<void> {
+  const key = "cluster.indices.keep_deleted_for";
+  const reading = context.client.read(
+    "GetClusterSettings",
+    { prefixes: [key] },
+    callBudgetMs(context),
+  );
+  const { settings } = await reading.catch((thrown: unknown) => {
+    if (isTemporary(thrown)) throw thrown;
+    return { settings: [] };
+  });
+  if (settings.some((one) => one.key === key && /^0+[a-z]*$/i.test(one.value)))
+    warn(
+      [`the deletion is final, because ${key} is 0. Only a snapshot can bring the documents back`],
+      context,
+    );
 }
 
 export async function purgeIndex(index: string, given: CommandContext): Promise<void> {

@@ -25,6 +25,7 @@ import { commandLine } from "../../common/base/text.js";
 import type { ShardCopy__Output } from "../../common/generated/quidditch/master/ShardCopy.js";
 import type { ShardRouting__Output } from "../../common/generated/quidditch/master/ShardRouting.js";
 import { orDash, renderTable, right, timeText, enumText } from "../output/table.js";
+import { warnIfDeletionIsFinal } from "./deleted-indices.js";
 
 const shardsKey = indexFields.numberOfShards.key;
 const replicasKey = indexFields.numberOfReplicas.key;
@@ -77,6 +78,7 @@ export async function closeIndex(name: string, context: CommandContext): Promise
 }
 
 export async function deleteIndex(name: string, given: CommandContext): Promise<void> {
+  await warnIfDeletionIsFinal(given);
   const context = await deletionConfirmed(name, given);
   const call = changeCall("index list", context);
   const response = await context.client.change("DeleteIndex", { index_name: name }, call);

@@ -3,7 +3,7 @@ import { timeValueText } from "../../common/base/text.js";
 import { durationMs, sizeBytes, sizeText } from "../../common/config/values.js";
 import type { CommandLine, FlagName } from "../command-line/command.js";
 import { newIndexSettings } from "../command-line/setting-arguments.js";
-import { flagText } from "../snapshots/snapshot-arguments.js";
+import { flagText, rejectMonths } from "../snapshots/snapshot-arguments.js";
 import { ageMsMax, ageMsMin, rolloverBytesMax, rolloverBytesMin } from "./limits.js";
 import type { StreamRules } from "./stream-policy.js";
 
@@ -59,10 +59,7 @@ function sharedOptions(line: CommandLine): UpdateOptions {
 }
 
 function ageOf(line: CommandLine, flag: FlagName): string | undefined {
-  // The parser ignores the case, so it would read six months (6M) as six minutes.
-  if (/\d\s*(M(?![A-Za-z])|[Mm]o|[Yy])/.test(line.text(flag) ?? "")) {
-    throw line.error(`--${flag}: write months and years in days, such as 90d; m means minutes`);
-  }
+  rejectMonths(line, flag);
   const ageMs = line.value(flag, durationMs(ageMsMin, ageMsMax));
   return ageMs === undefined ? undefined : timeValueText(ageMs);
 }

@@ -7,6 +7,7 @@ import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "
 import { orDash, renderTable, right, sizeText, timeText } from "../output/table.js";
 import { type Plan, readPlan } from "./managed-indices.js";
 import { nextStepText } from "./plan-view.js";
+import { warnIfDeletionIsFinal } from "../indices/deleted-indices.js";
 
 type Stream = DataStreamInfo__Output;
 
@@ -73,6 +74,7 @@ export async function rollOver(name: string, context: CommandContext): Promise<v
 }
 
 export async function deleteStream(name: string, given: CommandContext): Promise<void> {
+  await warnIfDeletionIsFinal(given);
   const context = await confirmed(`Delete stream ${name} and all its documents?`, given);
   const call = changeCall("stream list", context);
   const response = await context.client.change("DeleteDataStreams", { names: [name] }, call);

@@ -19,6 +19,7 @@ import { clusterRemovalMs, repositoryDefault } from "./limits.js";
 import type { Location, RegisterOptions } from "./snapshot-arguments.js";
 import { locationText, snapshotTable } from "./snapshot-view.js";
 import { repositoryBudgetMs, repositoryChange } from "./waiting.js";
+import { onlyCopyWarnings } from "./only-copies.js";
 
 export const noRepositoryText: string = [
   "no snapshot repository is registered",
@@ -32,7 +33,11 @@ export async function readRepositories(context: CommandContext): Promise<Reposit
 
 /** Prints the warnings of the leader, such as those about unreadable snapshots. */
 export async function readSnapshots(
-  selection: { readonly repository: string; readonly names?: string[] },
+  selection: {
+    readonly repository: string;
+    readonly names?: string[];
+    readonly with_absent_indices?: true;
+  },
   context: CommandContext,
 ): Promise<SnapshotInfo__Output[]> {
   const warnings = new Set<string>();
@@ -112,12 +117,16 @@ export async function removeCluster(
 ): Promise<void> {
   const { clusterUuid, acceptsDataLoss } = options;
   const repository = await chooseRepository(options.repository, given);
-  const all = await readSnapshots({ repository }, given);
+  const all = await readSnapshots({ repository, with_absent_indices: true }, given);
   const snapshots = all.filter((one) => one.cluster_uuid === clusterUuid);
   if (snapshots.length > 0) say(snapshotTable(snapshots).join("\n"), given);
   if (!all.some((one) => !one.is_foreign && one.state === "SUCCESS")) {
     warn([`this cluster has no successful snapshot in ${repository} yet`], given);
   }
+  warn(
+    onlyCopyWarnings(all, (one) => one.cluster_uuid === clusterUuid),
+    given,
+  );
   const what = `${counted(snapshots.length, "snapshot")} of cluster ${clusterUuid}`;
   if (!acceptsDataLoss) throw rejection(`to delete ${what} permanently, add --accept-data-loss`);
   const context = await confirmed(`Permanently delete ${what}?`, given, "nothing was deleted");

@@ -25,26 +25,40 @@ import { repositoryBudgetMs, repositoryChange, waitFor } from "./waiting.js";
 
 type Indices = readonly RestoredIndex__Output[];
 
+const finalWarning =
+  "the replacement is final, and all later writes are lost, because " +
+  "cluster.indices.keep_deleted_for is 0. To keep them, use --as instead of --replace";
+
 export async function restore(options: RestoreOptions, given: CommandContext): Promise<void> {
   const request = requestOf(options, await chooseRepository(options.repository, given));
   const check = { budgetMs: repositoryBudgetMs(given), checkCommand: undefined };
   const plan = await given.client.change("RestoreSnapshot", { ...request, dry_run: true }, check);
   const existing = plan.indices.filter((index) => index.existing_state !== "");
+  if (plan.indices.length === 0 && !options.skipsIndices) {
+    warn(plan.warnings, given);
+    throw rejection(noIndexText(options));
+  }
   requireTargets(plan.indices, existing, options);
-  say(planLines(plan.indices, options).join("\n"), given);
-  warn(plan.warnings, given);
+  if (!options.skipsIndices) say(planLines(plan.indices, options).join("\n"), given);
+  const isFinal = existing.some((index) => index.is_replacement_final === true);
+  warn([...plan.warnings, ...(isFinal ? [finalWarning] : [])], given);
   if (options.isDryRun) {
     show(plan, () => ["dry run: nothing was changed"], given);
     return;
   }
-  const question = `Replace ${indicesText(existing)}? Requests fail until the restore has ended.`;
+  const verb = isFinal ? "Permanently replace" : "Replace";
+  const question = `${verb} ${indicesText(existing)}? Requests fail until the restore has ended.`;
   const context = existing.length === 0 ? given : await confirmed(question, given);
-  const undo = await undoLines(existing, context);
+  const undo = isFinal ? [] : await undoLines(existing, context);
   const writeIndices = await rollOverStreams(existing, context);
   const response = await closeAndRestore(excluding(request, writeIndices), existing, context);
   const newWarnings = response.warnings.filter((text) => !plan.warnings.includes(text));
   warn(newWarnings, context);
   for (const line of undo) say(line, context);
+  if (options.skipsIndices) {
+    show(response, () => ["restored the templates, policies and persistent settings"], context);
+    return;
+  }
   await waitForPrimaries(response.indices, context);
   show(response, () => [`restored ${indicesText(response.indices)}`], context);
   if (options.indices.length === 0) {
@@ -58,7 +72,8 @@ function requestOf(options: RestoreOptions, repository: string): RestoreSnapshot
   return {
     repository,
     snapshot,
-    indices: [...indices],
+    indices: options.skipsIndices ? ["-*"] : [...indices],
+    partial: options.isPartial,
     point_in_time: moment,
     cluster_uuid: clusterUuid,
     include_global_state: indices.length === 0,
@@ -73,16 +88,18 @@ function requestOf(options: RestoreOptions, repository: string): RestoreSnapshot
   };
 }
 
+function noIndexText({ indices }: RestoreOptions): string {
+  const others = indices.length === 0 ? "\nTo restore only the rest, add: --without-indices" : "";
+  return `no index matches. To list the snapshots: quidditch-admin snapshot list${others}`;
+}
+
 function requireTargets(all: Indices, existing: Indices, options: RestoreOptions): void {
-  if (all.length === 0) {
-    throw rejection("no index matches. To list the snapshots: quidditch-admin snapshot list");
-  }
   const [first] = existing;
   if (first === undefined || options.replaces) return;
   const freeName = `${all.length === 1 ? first.name : "{index}"}-restored`;
   const beside =
     options.indices.length === 0
-      ? "To restore only other indices, name them instead of --all"
+      ? "To restore only other indices, name them instead of --all\nTo restore only templates, policies and settings, add: --without-indices"
       : commandLine`To keep both, use: --as ${freeName}`;
   throw rejection(
     `the cluster already has ${indicesText(existing)}\n${beside}\n` +

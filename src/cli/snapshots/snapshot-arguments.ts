@@ -38,6 +38,8 @@ export interface RestoreOptions {
   readonly clusterUuid: string | undefined;
   readonly settings: Readonly<Record<string, string>>;
   readonly replaces: boolean;
+  readonly isPartial: boolean;
+  readonly skipsIndices: boolean;
   readonly isDryRun: boolean;
 }
 
@@ -52,6 +54,13 @@ export function flagText(line: CommandLine, flag: FlagName): string | undefined 
   const text = line.text(flag)?.trim();
   if (text === "") throw line.error(`--${flag} is empty`);
   return text;
+}
+
+/** The parser ignores the case, so it would read six months (6M) as six minutes. */
+export function rejectMonths(line: CommandLine, flag: FlagName): void {
+  if (/\d\s*(M(?![A-Za-z])|[Mm]o|[Yy])/.test(line.text(flag) ?? "")) {
+    throw line.error(`--${flag}: write months and years in days, such as 90d; m means minutes`);
+  }
 }
 
 /** Also splits lists with commas. */
@@ -96,6 +105,7 @@ export function scheduleOptions(line: CommandLine, when: string | undefined): Sc
   if (cron !== undefined && cron.split(/\s+/).length !== 5) {
     throw line.error("WHEN must be hourly, daily, weekly, or a cron line such as '30 1 * * *'");
   }
+  rejectMonths(line, "keep");
   const maxAgeMs = line.value("keep", durationMs(3_600_000, ageMsMax));
   return {
     cron,
@@ -116,7 +126,8 @@ export function sourceOptions(
   return { repository: flagText(line, "repository"), policy: flagText(line, "policy") };
 }
 
-export function restoreOptions(line: CommandLine): RestoreOptions {
+/** Empty with `--all`. */
+function restoredNames(line: CommandLine): string[] {
   const indices = namesIn(line, line.operands);
   if (indices.length === 0 && !line.has("all")) {
     throw line.error("INDEX is missing; to restore a whole cluster, use --all");
@@ -124,6 +135,13 @@ export function restoreOptions(line: CommandLine): RestoreOptions {
   if (line.has("all") && (indices.length > 0 || line.has("as"))) {
     throw line.error("--all takes no INDEX and no --as");
   }
+  if (line.has("without-indices") && !line.has("all"))
+    throw line.error("--without-indices needs --all");
+  return indices;
+}
+
+export function restoreOptions(line: CommandLine): RestoreOptions {
+  const indices = restoredNames(line);
   if (!line.has("at") && !line.has("snapshot")) {
     throw line.error("choose the state to restore with --at TIME, --at latest or --snapshot NAME");
   }
@@ -140,6 +158,8 @@ export function restoreOptions(line: CommandLine): RestoreOptions {
     clusterUuid: flagText(line, "cluster"),
     settings: settingsIn(line),
     replaces: line.has("replace"),
+    isPartial: line.has("partial"),
+    skipsIndices: line.has("without-indices"),
     isDryRun: line.has("dry-run"),
   };
 }

@@ -56,6 +56,8 @@ export const snapshotCommands: readonly Command[] = [
       "as",
       "replace",
       "all",
+      "without-indices",
+      "partial",
       "set",
       "repository",
       "cluster",
@@ -65,7 +67,7 @@ export const snapshotCommands: readonly Command[] = [
     flagTexts: {
       ...waiting,
       as: "restore under this name, without aliases; {index} is the former name",
-      all: "restore all indices, templates, policies and persistent settings",
+      all: "restore all indices, templates, policies, repositories and settings",
       set: "setting of the restored indices; repeatable",
     },
     summary: "Restore indices to a moment, or from a snapshot",

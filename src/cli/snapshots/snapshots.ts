@@ -17,6 +17,8 @@ import {
 } from "./repositories.js";
 import { contentText, failureLines, namesText, snapshotTable } from "./snapshot-view.js";
 import { repositoryBudgetMs, repositoryChange, waitFor } from "./waiting.js";
+import { onlyCopyWarnings } from "./only-copies.js";
+import type { SnapshotInfo__Output } from "../../common/generated/quidditch/master/SnapshotInfo.js";
 
 interface Selection {
   readonly repository: string | undefined;
@@ -161,9 +163,24 @@ export async function testSnapshot(options: TestOptions, context: CommandContext
   );
 }
 
+/** A running snapshot must be cancellable while its repository hangs. */
+async function warnOfOnlyCopies(
+  { repository, names }: { readonly repository: string; readonly names: readonly string[] },
+  context: CommandContext,
+): Promise<void> {
+  const running = await readSnapshots({ repository, names: ["_current"] }, context);
+  if (names.every((name) => running.some((one) => one.name === name || one.uuid === name))) return;
+  const patterns = names.map((name) => globOf(name === "_all" ? "*" : name));
+  const isDeleted = ({ name, uuid, is_foreign: isForeign }: SnapshotInfo__Output): boolean =>
+    !isForeign && (names.includes(uuid) || patterns.some((matches) => matches(name)));
+  const all = await readSnapshots({ repository, with_absent_indices: true }, context);
+  warn(onlyCopyWarnings(all, isDeleted), context);
+}
+
 export async function deleteSnapshots(options: Selection, given: CommandContext): Promise<void> {
   const repository = await chooseRepository(options.repository, given);
   const request = { repository, names: options.names };
+  await warnOfOnlyCopies(request, given);
   const question = `Permanently delete ${namesText(options.names)} from ${repository}?`;
   const context = await confirmed(question, given, "nothing was deleted");
   const call = repositoryChange("snapshot list", context);

@@ -23,3 +23,20 @@ export function pause(
     if (signal.aborted) end();
   });
 }
+
+/** Returns undefined if the work has not ended in time. The work itself continues. */
+export function within<Result>(
+  clock: Pick<Clock, "after">,
+  waitMsMax: number,
+  work: Promise<Result>,
+): Promise<Result | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(waitMsMax, () => {
+      resolve(undefined);
+    });
+    const cancel = (): void => {
+      timer.cancel();
+    };
+    work.then(resolve, reject).then(cancel, cancel);
+  });
+}

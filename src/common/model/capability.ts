@@ -11,6 +11,7 @@ export const capabilityNames = [
   "disk_format_2",
   "snapshots",
   "data_streams",
+  "repository_format_2",
 ] as const;
 /**
  * Optional abilities of a data node. The older data node, written in Go, has none of them.
@@ -26,6 +27,7 @@ export const capabilityNames = [
  * - `disk_format_2`: its engine can create disk format 2, and convert copies to it.
  * - `snapshots`: writes shards to repositories, and restores them from there.
  * - `data_streams`: applies the rules of data streams to writes and searches.
+ * - `repository_format_2`: checks the ID of a repository, and reads the manifests of format 2.
  */
 export type Capability = (typeof capabilityNames)[number];
 export const capabilityCodec: Codec<Capability> = oneOf(...capabilityNames);

@@ -26,3 +26,10 @@ export const repositoryLocationCodec: Codec<RepositoryLocation> = union<Reposito
     },
   },
 );
+
+export function isSamePlace(a: RepositoryLocation, b: RepositoryLocation): boolean {
+  if (a.type === "fs") return b.type === "fs" && a.path === b.path;
+  return (
+    b.type === "s3" && a.client === b.client && a.bucket === b.bucket && a.basePath === b.basePath
+  );
+}

@@ -9,8 +9,10 @@ import {
   oneOf,
   record,
   string,
+  optional,
 } from "./codec.js";
 import { type RepositoryLocation, repositoryLocationCodec } from "./repository-location.js";
+import { timeForm } from "./setting-values.js";
 
 export interface RepositorySpec {
   readonly name: string;
@@ -43,6 +45,8 @@ export interface EndedJob {
 export interface Repository extends RepositorySpec {
   /** Cluster version at which the name got its folder or bucket. It can be the key of a cache. */
   readonly locationVersion: number;
+  /** The folder of this cluster has an object with this ID. Without one, it has format 1. */
+  readonly id?: string | undefined;
   /**
    * The last `limits.endedJobsCountMax` jobs, oldest first. They show what has changed since a
    * request listed the snapshots. They are no list of snapshots: a backup of the state can be old.
@@ -50,7 +54,7 @@ export interface Repository extends RepositorySpec {
   readonly endedJobs: readonly EndedJob[];
 }
 
-export const repositorySpecFields: Fields<RepositorySpec> = {
+const repositorySpecFields: Fields<RepositorySpec> = {
   name: string,
   location: repositoryLocationCodec,
   isReadOnly: boolean,
@@ -60,9 +64,28 @@ export const repositorySpecFields: Fields<RepositorySpec> = {
   settings: record(string),
 };
 
+export const repositorySpecCodec: Codec<RepositorySpec> = object(repositorySpecFields);
+
+/** Returns undefined if the repository has the default. */
+export function uploadIntervalMsOf({ settings }: RepositorySpec): number | undefined {
+  return timeForm(Infinity).parse(settings["upload_interval"] ?? "");
+}
+
+/** OpenSearch has replaced the switch `server_side_encryption` with a type. Both are accepted. */
+export function encryptionOf(settings: RepositorySpec["settings"]): {
+  readonly encryption: string | undefined;
+  readonly kmsKeyId: string | undefined;
+} {
+  const isOn = settings["server_side_encryption"]?.toLowerCase() === "true";
+  const type = settings["server_side_encryption_type"]?.toLowerCase() || (isOn ? "aes256" : "");
+  const encryption = ["AES256", "aws:kms"].find((name) => name.toLowerCase() === type);
+  return { encryption, kmsKeyId: settings["server_side_encryption_kms_key_id"] || undefined };
+}
+
 export const repositoryCodec: Codec<Repository> = object<Repository>({
   ...repositorySpecFields,
   locationVersion: natural,
+  id: optional(string),
   endedJobs: list(
     object<EndedJob>({
       id: string,

@@ -112,6 +112,14 @@ const policySpecFields: Fields<PolicySpec> = {
 /** It encodes a {@link SnapshotPolicy} without its results. */
 export const policySpecCodec: Codec<PolicySpec> = object(policySpecFields);
 
+/** The content of `sourceJson`. Responses repeat each duration in the unit of the request. */
+export const durationsCodec: Codec<Record<"creationLimit" | "deletionLimit" | "age", string>> =
+  object({
+    creationLimit: string,
+    deletionLimit: string,
+    age: string,
+  });
+
 const resultCodec = object<TaskResult>({
   startedAtMs: natural,
   endedAtMs: natural,

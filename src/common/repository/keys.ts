@@ -3,10 +3,12 @@
  * folder with its UUID, which contains:
  *
  *     format
+ *     id/<repository ID>                          empty; since format 2
  *     probes/<ID>/<n>
  *     chains/<index UUID>.<shard>.<snapshot ID>.<random>/...
  *     snapshots/<ID>/<epoch>.<state version>.<random>/{shards/<n>, state/<n>, head}
  *     snapshots/<ID>/deleted-<time in ms>
+ *     records/<snapshot ID>/...                   see records.ts; since format 2
  *
  * All chains are in one folder, so that one request lists a thousand of them. IDs contain neither
  * dots nor slashes. All functions use full keys, and the key of a folder ends with a slash.
@@ -35,8 +37,14 @@ export type SnapshotKey =
       readonly rank: ManifestRank;
     };
 
-/** Content of the object `format`. */
-export const formatText = '{"format":1}';
+/** Contents of the object `format`. It is the only object that changes: once, from 1 to 2. */
+export const formatTexts = { 1: '{"format":1}', 2: '{"format":2}' } as const;
+
+/** Returns undefined for the format of a newer release. */
+export function formatOf(content: Uint8Array): 1 | 2 | undefined {
+  const text = new TextDecoder().decode(content);
+  return ([1, 2] as const).find((format) => formatTexts[format] === text);
+}
 
 export function clusterFolder(clusterUuid: string): string {
   return `${clusterUuid}/`;
@@ -48,6 +56,15 @@ export function clusterOfKey(key: string): string {
 
 export function formatKey(clusterUuid: string): string {
   return `${clusterUuid}/format`;
+}
+
+/** The ID is in the key, so that two registrations never write two contents. */
+export function idsFolder(clusterUuid: string): string {
+  return `${clusterUuid}/id/`;
+}
+
+export function isProbe(key: string): boolean {
+  return key.startsWith(probesFolder(clusterOfKey(key)));
 }
 
 export function probesFolder(clusterUuid: string): string {
@@ -66,6 +83,9 @@ export function chainName(snapshotId: string, random: string): string {
 export function chainFolder({ clusterUuid, indexUuid, shard, chain }: ChainRef): string {
   return `${chainsFolder(clusterUuid)}${indexUuid}.${shard}.${chain}/`;
 }
+
+/** The empty object in the folder of a chain that no snapshot may continue. */
+export const damagedName = "damaged";
 
 /** Returns the ID of the snapshot that began the chain with this name or folder. */
 export function founderOf(chain: string): string | undefined {

@@ -15,6 +15,7 @@ import {
   string,
   trueCodec,
   union,
+  type Codec,
 } from "../model/codec.js";
 import { type LifecyclePolicySpec, lifecyclePolicySpecCodec } from "../model/lifecycle-policy.js";
 import { type IndexMetadata, indexMetadataCodec } from "../model/model.js";
@@ -22,6 +23,7 @@ import { type PolicySpec, policySpecCodec } from "../model/snapshot-policy.js";
 import { type Template, templateCodec } from "../model/template.js";
 import { decodeLine, linesInParts, type ObjectReader, readLines } from "./json-lines.js";
 import { manifestHeadKey } from "./keys.js";
+import { type RepositorySpec, repositorySpecCodec } from "../model/repository.js";
 
 export interface SnapshotSummary {
   readonly id: string;
@@ -45,6 +47,13 @@ export interface SnapshotSummary {
   readonly isExtra: boolean;
   /** Set if a lifecycle policy has taken it of one index. It can be the only copy of that index. */
   readonly isArchive?: true | undefined;
+  /**
+   * Set for an anchor: a hidden manifest that lets a chain begin between two snapshots. It expires
+   * when the snapshots with these IDs are gone.
+   */
+  readonly anchorOwners?: readonly string[] | undefined;
+  /** Set if a policy was uploading records of the metadata at this time. */
+  readonly hasRecords?: true | undefined;
 }
 
 export interface ManifestHead extends SnapshotSummary {
@@ -73,6 +82,8 @@ export interface StoredShard {
   readonly addedObjectsCount: number;
   /** The previous chain, which has all writes that were acknowledged before `completeMs`. */
   readonly replaced?: { readonly chain: string; readonly completeMs: number } | undefined;
+  /** Set if the chain has the whole log of the shard, so it also has the moments before the mark. */
+  readonly hasWholeLog?: true | undefined;
 }
 
 export interface FailedShard {
@@ -98,7 +109,8 @@ export type StateLine =
   | { readonly kind: "template"; readonly template: Template }
   | { readonly kind: "setting"; readonly name: string; readonly value: string }
   | { readonly kind: "policy"; readonly policy: PolicySpec }
-  | { readonly kind: "lifecyclePolicy"; readonly policy: LifecyclePolicySpec };
+  | { readonly kind: "lifecyclePolicy"; readonly policy: LifecyclePolicySpec }
+  | { readonly kind: "repository"; readonly repository: RepositorySpec };
 
 export interface Manifest {
   readonly summary: SnapshotSummary;
@@ -122,6 +134,8 @@ const headCodec = object<ManifestHead>({
   policy: string,
   isExtra: boolean,
   isArchive: optional(trueCodec),
+  anchorOwners: optional(list(string)),
+  hasRecords: optional(trueCodec),
   shardPartsCount: natural,
   statePartsCount: natural,
 });
@@ -137,6 +151,7 @@ const storedShardCodec = object<StoredShard>({
   addedBytes: natural,
   addedObjectsCount: natural,
   replaced: optional(object({ chain: string, completeMs: natural })),
+  hasWholeLog: optional(trueCodec),
 });
 
 const indexShardsCodec = object<IndexShards>({
@@ -147,12 +162,13 @@ const indexShardsCodec = object<IndexShards>({
   failures: list(object<FailedShard>({ number: natural, nodeId: string, reason: string })),
 });
 
-const stateLineCodec = union<StateLine, "kind">("kind", {
+export const stateLineCodec: Codec<StateLine> = union<StateLine, "kind">("kind", {
   index: { kind: oneOf("index"), index: indexMetadataCodec },
   template: { kind: oneOf("template"), template: templateCodec },
   setting: { kind: oneOf("setting"), name: string, value: string },
   policy: { kind: oneOf("policy"), policy: policySpecCodec },
   lifecyclePolicy: { kind: oneOf("lifecyclePolicy"), policy: lifecyclePolicySpecCodec },
+  repository: { kind: oneOf("repository"), repository: repositorySpecCodec },
 });
 
 /** Yields the objects of a manifest. Each one must be stored before the next one is written. */

@@ -39,8 +39,14 @@ export interface SealedStore extends Pick<ObjectStore, "list" | "delete"> {
   read(key: string, signal: AbortSignal): Promise<{ content: Uint8Array; storedBytes: number }>;
 }
 
+export type StoreLocation = RepositoryLocation & {
+  /** For S3: `AES256` or `aws:kms`. If it is omitted, the default of the bucket applies. */
+  readonly encryption?: string | undefined;
+  readonly kmsKeyId?: string | undefined;
+};
+
 /** Throws if the configuration of this node does not allow the location. It touches no store. */
-export type StoreFinder = (location: RepositoryLocation) => SealedStore;
+export type StoreFinder = (location: StoreLocation) => SealedStore;
 
 export type ObjectFault = "missing" | "damaged" | "from a newer release";
 
@@ -54,5 +60,16 @@ export class BadObjectError extends Error {
     super(`the object ${key} is ${fault}`);
     this.key = key;
     this.fault = fault;
+  }
+}
+
+/** The reason for aborting a call whose caller cannot wait longer. A store adds its place. */
+export class NoResponseError extends Error {
+  override readonly name = "NoResponseError";
+  readonly waitedMs: number;
+
+  constructor(waitedMs: number, place = "the repository") {
+    super(`${place} has not responded for ${waitedMs / 1000} s; check its server and the firewall`);
+    this.waitedMs = waitedMs;
   }
 }

@@ -40,6 +40,8 @@ export type {
   LeaderSnapshots,
   ListedIndex,
   ListedSnapshot,
+  MetadataRecord,
+  RecordHistory,
   PolicyHealth,
   RepositoryHealth,
   RestoreTestStatus,
@@ -48,6 +50,7 @@ export type {
 } from "./snapshots/leader-snapshots.js";
 export { selectCandidates, snapshotCandidates } from "./snapshots/index-selection.js";
 export { policyTimes, scheduleProblem } from "./snapshots/schedule.js";
+export { isAnchor, isScheduled, versionOf } from "./snapshots/stored-snapshots.js";
 export type { NodeResponse };
 
 export interface NodeAddress {

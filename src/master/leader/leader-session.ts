@@ -43,6 +43,8 @@ import { FormatSwitcher } from "./format-switcher.js";
 import { SnapshotDriver } from "./snapshots/snapshot-driver.js";
 import { LifecycleDriver } from "./lifecycle/lifecycle-driver.js";
 import { mapCreation } from "./lifecycle/propose-step.js";
+import { withWallTime } from "../state/snapshots/wall-times.js";
+import type { Command } from "../state/commands.js";
 
 /**
  * Manages the data nodes from the first applied entry of an epoch until this member no longer
@@ -154,11 +156,14 @@ export class LeaderSession {
       return;
     }
     this.#watch = watch;
-    this.#commandHook = controlPlane.completeCommands?.((command) =>
-      mapCreation(command, (create) => this.#newIndexPlacer.complete(create)),
-    );
+    this.#commandHook = controlPlane.completeCommands?.((command) => this.#complete(command));
     this.#scheduleTick();
     wake();
+  }
+
+  #complete(command: Command): Command {
+    const timed = withWallTime(command, this.shared.view.state, this.shared.clock.wallMs());
+    return mapCreation(timed, (create) => this.#newIndexPlacer.complete(create));
   }
 
   get moves(): DesiredMoves {
@@ -394,7 +399,7 @@ export class LeaderSession {
       for (const tracker of this.shared.trackers.values()) tracker.markAll();
     }
     this.#allocator.noteDelta(delta, nowMs);
-    this.snapshots.noteState();
+    this.snapshots.noteState(delta);
     if (delta.changes.every(({ kind }) => kind === "index"))
       this.#scheduleForIndices(nowMs, wasSettled);
     else this.shared.wake();

@@ -123,11 +123,17 @@ export const featureVersions = {
   lostReplicas: 24,
   /** A cancellation that accepts data loss holds the automatic deletions. */
   heldDeletions: 24,
+  /** The ID of a repository, `repository.identify`, and the capability `repository_format_2`. */
+  repositoryIds: 25,
+  /** `wallMs` in the commands for snapshots and their policies. */
+  wallTimes: 25,
+  /** `snapshotPolicy.set` keeps the time of a policy that it does not change. */
+  repeatedPolicies: 25,
 } as const;
 
 export type Feature = keyof typeof featureVersions;
 
-export const featureVersionMax = 24;
+export const featureVersionMax = 25;
 
 export function featureVersionProblem(version: number): string | undefined {
   const what = `feature version ${String(version)}`;
@@ -196,6 +202,7 @@ export const featureByCapability: ReadonlyMap<string, Feature> = new Map([
   ["disk_format_2", "diskFormats"],
   ["snapshots", "snapshots"],
   ["data_streams", "dataStreams"],
+  ["repository_format_2", "repositoryIds"],
 ]);
 
 export function isDecodable(

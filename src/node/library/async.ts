@@ -37,23 +37,6 @@ export function ended(step: Promise<unknown>): Promise<void> {
   );
 }
 
-/** Returns undefined if the work has not ended in time. The work itself continues. */
-export function within<Result>(
-  clock: Pick<Clock, "after">,
-  waitMsMax: number,
-  work: Promise<Result>,
-): Promise<Result | undefined> {
-  return new Promise((resolve, reject) => {
-    const timer = clock.after(waitMsMax, () => {
-      resolve(undefined);
-    });
-    const cancel = (): void => {
-      timer.cancel();
-    };
-    work.then(resolve, reject).then(cancel, cancel);
-  });
-}
-
 /** The timers of this clock do not keep the process alive: the node's listening socket does. */
 export const nodeClock: Clock = {
   wallMs: () => Date.now(),

@@ -1,4 +1,4 @@
-/** Bugs in sweeps, marks and restores, which the mode `snapshots` must find. */
+/** Bugs in sweeps, marks, records and restores, which the mode `snapshots` must find. */
 import type { Mutant } from "./mutant.js";
 
 type Bug = Omit<Mutant, "mode" | "seedsMax">;
@@ -127,9 +127,9 @@ const ofDeletions: readonly Bug[] = [
   },
   {
     name: "manifest-changes-between-attempts",
-    file: "master/leader/snapshots/job-runner.ts",
-    find: "running.frozen ??=",
-    replace: "running.frozen =",
+    file: "master/leader/snapshots/manifest-writer.ts",
+    find: "this.#frozen ??=",
+    replace: "this.#frozen =",
     needs: "repeatedManifest",
   },
   {
@@ -207,8 +207,104 @@ const ofChains: readonly Bug[] = [
   },
 ];
 
-export const snapshotMutants: readonly Mutant[] = [...ofDeletions, ...ofChains].map((bug) => ({
-  ...bug,
-  mode: "snapshots",
-  seedsMax: 400,
-}));
+const ofRecords: readonly Bug[] = [
+  {
+    name: "record-keeps-deleted-index",
+    file: "master/leader/snapshots/records/metadata-tracker.ts",
+    find: 'lines.push({ kind: "remove", name })',
+    replace: "lines.push()",
+    needs: "lostCluster",
+  },
+  {
+    name: "record-ignores-templates",
+    file: "master/leader/snapshots/records/metadata-tracker.ts",
+    find: '  "templates",\n',
+    replace: "",
+    needs: "lostCluster",
+  },
+  {
+    name: "record-passes-its-moment",
+    file: "master/leader/snapshots/records/record-history.ts",
+    find: "step.head.atMs > momentMs",
+    replace: "false",
+    needs: "lostCluster",
+  },
+  {
+    name: "record-keeps-wrong-clock",
+    file: "master/leader/snapshots/records/upload-times.ts",
+    find: "limitMs - (upload.atMs - upload.uptimeMs)",
+    replace: "0",
+    needs: "lostCluster",
+  },
+  {
+    name: "record-changes-between-attempts",
+    file: "master/leader/snapshots/records/journal-writer.ts",
+    find: "this.#frozen ??=",
+    replace: "this.#frozen =",
+  },
+  {
+    name: "status-ignores-record",
+    file: "master/leader/snapshots/records/recorder.ts",
+    find: "Math.min(behindSinceMs, ",
+    replace: "Math.min(Infinity, ",
+    needs: "lostCluster",
+  },
+  {
+    name: "status-forgets-holes",
+    file: "master/leader/snapshots/protection.ts",
+    find: "[...this.#holes, ...gaps]",
+    replace: "gaps",
+    needs: "lostCluster",
+  },
+  {
+    name: "restore-joins-snapshots",
+    file: "master/api/operations/snapshots/restore-plan.ts",
+    find: "history === undefined || record === undefined",
+    replace: "true",
+    needs: "lostCluster",
+  },
+  {
+    name: "sweep-deletes-kept-records",
+    file: "master/leader/snapshots/sweep-rules.ts",
+    find: "expiredIds.has(snapshotOfRecords(folder))",
+    replace: "true",
+  },
+  {
+    name: "anchor-expires-at-once",
+    file: "master/leader/snapshots/anchors.ts",
+    find: "!one.anchorOwners?.some((id) => kept.has(id))",
+    replace: "true",
+    needs: "lostCluster",
+  },
+  {
+    name: "format-stays-1",
+    file: "master/leader/snapshots/verification.ts",
+    find: "await writeFormat(context, link, 2);",
+    replace: "await writeFormat(context, link, 1);",
+    foundBy: "format",
+  },
+  {
+    name: "late-deletion-is-not-announced",
+    file: "master/leader/snapshots/late-deletions.ts",
+    find: "this.#delayMs === 0",
+    replace: "true",
+    foundBy: "retention",
+    needs: "lostCluster",
+  },
+  {
+    name: "whole-log-passes-its-moment",
+    file: "node/library/snapshots/shard-restore.ts",
+    find: "hasWholeLog && untilMs < timeMs",
+    replace: "false",
+    foundBy: "restore",
+    needs: "lostCluster",
+  },
+];
+
+export const snapshotMutants: readonly Mutant[] = [...ofDeletions, ...ofChains, ...ofRecords].map(
+  (bug) => ({
+    ...bug,
+    mode: "snapshots",
+    seedsMax: 400,
+  }),
+);

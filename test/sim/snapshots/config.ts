@@ -16,6 +16,10 @@ export const monthMs: number = 31 * 1440 * minuteMs;
 export interface SnapshotsConfig extends DocumentsConfig {
   readonly drill: string;
   readonly hasPolicy: boolean;
+  /** True if the storm also changes the metadata, and then the cluster is lost. It has no drill. */
+  readonly isLost: boolean;
+  /** True if `home` begins with the feature version before format 2, which a step can raise. */
+  readonly beginsInFormat1: boolean;
   /** True if the nodes convert their copies to disk format 2 during the storm. */
   readonly converts: boolean;
   /** Documents that never change. They let a chain last longer. */
@@ -29,6 +33,8 @@ export interface SnapshotsConfig extends DocumentsConfig {
 export function drawConfig(seed: number, drills: readonly string[]): SnapshotsConfig {
   const random = streamOf(seed, "snapshots");
   const isCalm = chance(random, 0.1);
+  const isLost = seed % 4 === 3;
+  const drill = drills[(seed - Math.floor(seed / 4)) % drills.length] ?? "";
   return {
     mastersCount: 1,
     indicesCount: 1,
@@ -44,9 +50,11 @@ export function drawConfig(seed: number, drills: readonly string[]): SnapshotsCo
     diskMsMax: pick(random, [2, 20]),
     delayMsMax: pick(random, [2, 20]),
     requestEveryMs: pick(random, [700, 2000]),
-    stormMs: 25_000,
-    drill: drills[seed % drills.length] ?? "",
-    hasPolicy: chance(random, 0.6),
+    stormMs: isLost ? 45_000 : 25_000,
+    drill: isLost ? "lostCluster" : drill,
+    hasPolicy: chance(random, 0.6) || isLost,
+    isLost,
+    beginsInFormat1: chance(random, 0.25),
     converts: !isCalm && chance(random, 0.2),
     coldDocumentsCount: pick(random, [0, 40, 40]),
     storeDelayMsMax: pick(random, [2, 10, 50]),
@@ -67,6 +75,8 @@ export function drawConfig(seed: number, drills: readonly string[]): SnapshotsCo
       stallMs: 12_000,
       sweepIntervalMs: pick(random, [10_000, 1440 * minuteMs]),
       extraGapMs: 10_000,
+      recordIntervalMs: pick(random, [2000, 8000]),
+      journalUploadsCountMax: pick(random, [4, 500]),
     },
   };
 }

@@ -1,6 +1,6 @@
 /** After the faults, all work must end, snapshots must restore, and garbage must disappear. */
 import { endMark } from "../../../src/node/library/replication/history.js";
-import { formatKey } from "../../../src/common/repository/keys.js";
+import { formatKey, idsFolder } from "../../../src/common/repository/keys.js";
 import type { IndexRecord } from "../../../src/common/model/model.js";
 import { isRestoring } from "../../../src/common/model/restore-origin.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
@@ -45,7 +45,7 @@ export function write({ home }: Stage): Promise<void> {
 export async function untilStarted({ checker }: Stage, site: Site): Promise<void> {
   const hasSource = (index: IndexRecord): boolean =>
     !isRestoring(index) ||
-    checker.listed.some(({ head }) => head.id === index.restoredFrom?.snapshotId);
+    checker.listedWithAnchors.some(({ head }) => head.id === index.restoredFrom?.snapshotId);
   await site.until("all copies start", async () => {
     const indices = site.state.indices.sortedValues().filter(hasSource);
     const shards = indices
@@ -90,7 +90,10 @@ async function checkGarbage(stage: Stage, site: Site): Promise<void> {
   const { clusterUuid } = site.state;
   const garbage = (): string | undefined =>
     [...stage.store.objects.keys()].find(
-      (key) => key.startsWith(clusterUuid) && key !== formatKey(clusterUuid),
+      (key) =>
+        key.startsWith(clusterUuid) &&
+        key !== formatKey(clusterUuid) &&
+        !key.startsWith(idsFolder(clusterUuid)),
     );
   await deleteSnapshots(site, ["*"]);
   for (let month = 0; month < 6 && garbage() !== undefined; month += 1) {

@@ -11,6 +11,7 @@ import { policyName, repository } from "./config.js";
 import type { CheckedSnapshot } from "./repository-checker.js";
 import type { Site } from "./site.js";
 import type { Stage } from "./stage.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
 
 type Action = (stage: Stage, site: Site) => Promise<unknown>;
 
@@ -50,6 +51,8 @@ export const operatorActions: Readonly<Record<string, Action>> = {
   },
   switchPolicy: ({ random }, site) =>
     site.call("EnableSnapshotPolicy", { name: policyName, enabled: chance(random, 0.6) }),
+  upgrade: (_stage, site) =>
+    site.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax }),
   createIndex: (stage, site) =>
     site.propose(
       indexCreate(newName(stage), { numberOfShards: 1, numberOfReplicas: 0, tiering: anyTier }),
@@ -170,6 +173,6 @@ function creation(
   return { repository, name: newName(stage), content };
 }
 
-function newName({ random }: Stage): string {
+export function newName({ random }: Stage): string {
   return `x${random.uint32().toString(36)}`;
 }

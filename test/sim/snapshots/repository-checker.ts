@@ -11,6 +11,7 @@ import {
   founderOf,
   manifestHeadKey,
   parseSnapshotKey,
+  formatKey,
 } from "../../../src/common/repository/keys.js";
 import type { ManifestHead, StoredShard } from "../../../src/common/repository/manifest.js";
 import type { Command } from "../../../src/master/state/commands.js";
@@ -22,6 +23,8 @@ import type { StoreRequest } from "./faulty-store.js";
 import type { Model } from "./model.js";
 import { linesAt, nameOf, placeOf } from "./shard-model.js";
 import { entriesOf, SnapshotReader, type StoredManifest } from "./stored-snapshots.js";
+import { isAnchor } from "../../../src/master/leader/snapshots/stored-snapshots.js";
+import { parseUploadKey } from "../../../src/common/repository/records.js";
 
 export interface CheckedSnapshot extends StoredManifest {
   readonly folder: string;
@@ -49,6 +52,7 @@ export class RepositoryChecker {
   readonly #objects = new Map<string, Uint8Array>();
   /** Includes deleted objects. */
   readonly #contents = new Map<string, Uint8Array>();
+  readonly #firstRecordsMs = new Map<string, number>();
   readonly #snapshots = new Map<string, Snapshot>();
 
   constructor(scene: Scene, model: Model) {
@@ -58,9 +62,18 @@ export class RepositoryChecker {
 
   /** The snapshots of both clusters, in the order of their requests. */
   get listed(): CheckedSnapshot[] {
+    return this.listedWithAnchors.filter(({ head }) => head.anchorOwners === undefined);
+  }
+
+  get listedWithAnchors(): CheckedSnapshot[] {
     return [...this.#snapshots.values()].flatMap((one) =>
       one.isListed ? (one.checked ?? []) : [],
     );
+  }
+
+  /** The time at which the first record of this cluster has arrived. */
+  firstRecordMs(clusterUuid: string): number {
+    return this.#firstRecordsMs.get(clusterUuid) ?? Infinity;
   }
 
   get #wallMs(): number {
@@ -97,6 +110,11 @@ export class RepositoryChecker {
       .filter((head) => head.policy === command.run?.policy && !head.isExtra);
     const kept = command.snapshots.find(({ id }) => id === tested || id === successes.at(-1)?.id);
     findings.expect(!kept, "retention", () => `${kept?.id} is the newest or the tested success`);
+    const { ageMsMax = 0 } = state.snapshotPolicies.get(command.run.policy)?.deletion ?? {};
+    const young = command.snapshots
+      .map(({ id }) => this.#snapshot(id))
+      .find((one) => !one.checked?.head.isExtra && this.#wallMs - one.requestedAtMs < ageMsMax);
+    findings.expect(!young, "retention", () => `${young?.id} is younger than its policy requires`);
   }
 
   /** `content` is undefined after a deletion. */
@@ -109,6 +127,8 @@ export class RepositoryChecker {
     );
     if (content === undefined) this.#onDeleted(key);
     else this.#onWritten(key, content);
+    if (parseUploadKey(key) !== undefined && !this.#firstRecordsMs.has(clusterUuid))
+      this.#firstRecordsMs.set(clusterUuid, this.#wallMs);
     const parsed = parseSnapshotKey(key);
     if (parsed === undefined) return;
     const snapshot = this.#snapshot(parsed.id);
@@ -119,7 +139,9 @@ export class RepositoryChecker {
   }
 
   #onWritten(key: string, content: Uint8Array): void {
-    const isSame = Buffer.compare(this.#contents.get(key) ?? content, content) === 0;
+    this.#checkFormat(key, content);
+    const isFormat = key === formatKey(clusterOfKey(key));
+    const isSame = isFormat || Buffer.compare(this.#contents.get(key) ?? content, content) === 0;
     this.#scene.findings.expect(isSame, "one content", () => `${key} gets a second content`);
     this.#contents.set(key, content);
     this.#objects.set(key, content);
@@ -133,13 +155,32 @@ export class RepositoryChecker {
     }
   }
 
+  /** Release 0.7 must understand each object, or refuse the folder. */
+  #checkFormat(key: string, content: Uint8Array): void {
+    const { findings, coverage } = this.#scene;
+    const text = /\/snapshots\//.test(key) ? Buffer.from(content).toString() : "";
+    const isNew =
+      /\/(id|records|times)\/|anchor/.test(key) ||
+      /hasRecords|hasWholeLog|"kind":"repository"/.test(text);
+    const format = Buffer.from(this.#objects.get(formatKey(clusterOfKey(key))) ?? []).toString();
+    findings.expect(
+      !isNew || format.includes("2"),
+      "format",
+      () => `${key} is in a folder of format 1`,
+    );
+    if (format.includes("1") && key.endsWith("/format")) coverage.count("format raised");
+  }
+
   #onDeleted(key: string): void {
+    this.#scene.findings.expect(!key.endsWith("/format"), "format", () => `${key} is deleted`);
     if (!this.#objects.delete(key)) return;
     const kind = parseSnapshotKey(key)?.kind ?? key.split("/")[1];
     this.#scene.coverage.count(`deleted: ${kind}`);
     for (const snapshot of this.#snapshots.values()) {
       const { checked, markedAtMs } = snapshot;
-      const isProtected = this.#wallMs < markedAtMs + keepDeletedMs - clockLeadMsMax;
+      const isProtected =
+        Math.max(this.#wallMs, this.#scene.cluster.plane.nowMs()) <
+        markedAtMs + keepDeletedMs - clockLeadMsMax;
       if (isProtected && checked?.usedKeys.has(key)) this.#restore(snapshot, checked.folder);
     }
   }
@@ -166,7 +207,7 @@ export class RepositoryChecker {
         if (head.result === "SUCCESS" && failures.length > 0) throw new Error("it lacks a shard");
         for (const stored of shards) this.#restoreShard(reader, head, uuid, stored);
       }
-      if (head.isExtra) coverage.count("extra snapshot");
+      if (head.isExtra) coverage.count(head.anchorOwners ? "anchor" : "extra snapshot");
       if (snapshot.checked !== undefined) coverage.count("second manifest");
       snapshot.checked = { head, indices, folder, usedKeys: reader.usedKeys };
       this.#model.manifests.set(folder, snapshot.checked);
@@ -198,6 +239,8 @@ export class RepositoryChecker {
   }
 
   #snapshot(id: string): Snapshot {
+    if (isAnchor({ id }) && !this.#snapshots.has(id))
+      this.#snapshots.set(id, { id, requestedAtMs: 0, keys: new Set(), markedAtMs: Infinity });
     return assertDefined(this.#snapshots.get(id), "each snapshot has had a job");
   }
 }

@@ -24,6 +24,7 @@ import {
   heldDeletionsKey,
   withHeldDeletions,
 } from "../../../src/master/state/settings/held-deletions.js";
+import { plainCaller } from "../../../src/common/security/access/callers.js";
 
 const callDeadlineMs = 20_000;
 const waitMsMax = 200_000;
@@ -35,15 +36,20 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
   declare readonly config: Config;
   /** The text of the last error that a call has returned. */
   lastError = "";
+  /** Time by which the wall clock of the masters is ahead. */
+  clockLeadMs = 0;
   #depose: () => void;
   #clientsCount = 100;
   #restore = { sinceMs: -Infinity, isConfirmed: false };
+
+  readonly #masterWallMs = (): number => this.wallMs + this.clockLeadMs;
 
   constructor(cluster: DevNodeCluster, config: Config, other?: Site) {
     super(cluster, config, other ? "m" : "n");
     const { findings, coverage, timeline } = other ?? this;
     Object.assign(this, { findings, coverage, timeline });
     cluster.controller.close();
+    cluster.plane.useClock({ ...cluster.clock.pausable, wallMs: this.#masterWallMs });
     this.#depose = this.#startMaster();
   }
 
@@ -57,7 +63,12 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
     request: RequestOf<Method>,
   ): Promise<ResponseOf<Method> | undefined> {
     const { signal } = new AbortController();
-    const caller = { peerAddress: "admin:1", signal, deadlineMs: callDeadlineMs };
+    const caller = {
+      peerAddress: "admin:1",
+      signal,
+      deadlineMs: callDeadlineMs,
+      identity: plainCaller(["admin"]),
+    };
     const subject = `${this.state.clusterUuid.slice(0, 4)} ${method} ${JSON.stringify(request)}`;
     try {
       const response = await this.cluster.api(method, request, caller);
@@ -172,6 +183,7 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
       network: { callNode: (call) => network.callNode(call) },
       options: { snapshotTuning: this.config.leaderTuning },
       log: this.#logger(),
+      wallMs: this.#masterWallMs,
     });
     return () => {
       controlPlane.depose();

@@ -3,7 +3,7 @@ import type { Random } from "../../../src/common/base/random.js";
 import type { Change } from "../../../src/master/state/changes.js";
 import type { Command } from "../../../src/master/state/commands.js";
 import type { ClusterState } from "../../../src/common/model/model.js";
-import { featureVersionMax } from "../../../src/master/state/versions.js";
+import { featureVersionMax, featureVersions } from "../../../src/master/state/versions.js";
 import { openCluster } from "../controller-run.js";
 import { documentIds, type History } from "../replication/clients.js";
 import { indexName } from "../replication/scene.js";
@@ -13,6 +13,7 @@ import { FaultyStore } from "./faulty-store.js";
 import { Model } from "./model.js";
 import { RepositoryChecker } from "./repository-checker.js";
 import { Site } from "./site.js";
+import { Past } from "./past.js";
 
 export interface Stage {
   readonly config: SnapshotsConfig;
@@ -22,6 +23,7 @@ export interface Stage {
   readonly store: FaultyStore;
   readonly model: Model;
   readonly checker: RepositoryChecker;
+  readonly past: Past;
   readonly random: Random;
   /** The calls for the first index of `home`, until the end of the storm. */
   readonly history: History;
@@ -38,6 +40,7 @@ export async function openStage(seed: number, config: SnapshotsConfig): Promise<
     shardsCount: 1,
     replicasCount: 0,
     coldDocumentsCount: 0,
+    beginsInFormat1: false,
   };
   const away = new Site(await openCluster(seed, { clock, name: "away" }), small, home);
   away.cluster.plane.fixture.skipIds(100_000);
@@ -57,7 +60,19 @@ export async function openStage(seed: number, config: SnapshotsConfig): Promise<
     },
   });
   const random = streamOf(seed, "operator");
-  const stage = { config, home, away, store, model, checker, random, history: [], backups: [] };
+  const past = new Past(home, checker);
+  const stage = {
+    config,
+    home,
+    away,
+    store,
+    model,
+    checker,
+    past,
+    random,
+    history: [],
+    backups: [],
+  };
   for (const site of [home, away]) {
     connectNodes(stage, site);
     connectState(stage, site);
@@ -69,7 +84,10 @@ export async function openStage(seed: number, config: SnapshotsConfig): Promise<
 export async function startSite(site: Site, history: History): Promise<void> {
   const { cluster, config } = site;
   cluster.networkConditions = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
-  await site.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  const featureVersion = config.beginsInFormat1
+    ? featureVersions.repositoryIds - 1
+    : featureVersionMax;
+  await site.propose({ kind: "cluster.upgrade", featureVersion });
   const changes = { "cluster.routing.allocation.mass_loss_delay": "5s" };
   await site.propose({ kind: "cluster.settings", changes });
   for (const node of site.nodes) site.start(node);
@@ -91,6 +109,7 @@ function connectNodes({ store, model, config }: Stage, site: Site): void {
   for (const node of site.nodes) {
     const access = store.accessOf({ clusterUuid: site.state.clusterUuid, nodeId: node.nodeId });
     node.snapshots = { findStore: () => access, snapshotTuning: config.nodeTuning };
+    node.servesStreams = true;
     node.onBatch = (...parameters) => {
       site.observe(() => {
         model.onBatch(...parameters);
@@ -110,6 +129,7 @@ function connectState(stage: Stage, site: Site): void {
       site.observe(() => {
         for (const change of changes) onChange(stage, change, command);
         stage.checker.onCommand(command, after);
+        if (site === stage.home) stage.past.onState(after);
         if (command.kind === "snapshot.delete" && command.run) site.checkHold("snapshots");
       });
     },

@@ -204,6 +204,7 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "index.switchFormat": ofDisasters,
   "index.restore": ofSnapshots,
   "repository.set": ofSnapshots,
+  "repository.identify": ofSnapshots,
   "repository.delete": ofSnapshots,
   "snapshot.create": ofSnapshots,
   "snapshot.start": ofSnapshots,

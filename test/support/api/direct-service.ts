@@ -27,6 +27,7 @@ import { DrainWatches } from "../../../src/master/api/grpc/drain-watches.js";
 import { serviceImplementation } from "../../../src/master/api/grpc/services.js";
 import { methodDefinitions } from "../../../src/common/net/protocol/methods.js";
 import type { NetworkCall } from "../devnode/node-network.js";
+import type { Caller } from "../../../src/common/security/access/callers.js";
 
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
   /** Host name that this master advertises. */
@@ -48,6 +49,8 @@ export interface DirectCaller {
   readonly deadlineMs?: number;
   /** True if the caller is a master that forwards the heartbeat of a data node. */
   readonly forwarded?: boolean;
+  /** Only the handlers that limit a request by its role read it. */
+  readonly identity?: Caller;
 }
 
 /** Calls the handler of a gRPC method. @throws CallError with the gRPC status. */
@@ -156,6 +159,7 @@ function fakeServerCall(
   return Object.assign(events, {
     request,
     metadata,
+    caller: caller.identity,
     getPeer: () => caller.peerAddress,
     getDeadline: () => deadline,
     close: () => {

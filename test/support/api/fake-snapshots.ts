@@ -35,16 +35,30 @@ export class FakeSnapshots {
   #test: RestoreTestStatus | undefined;
 
   readonly leader: LeaderSnapshots = {
-    verify: () => Promise.resolve(["n1"]),
+    verify: () => Promise.resolve({ nodeIds: ["n1"] }),
     refresh: () => (this.isHanging ? new Promise(() => undefined) : Promise.resolve()),
     list: () => ({ snapshots: this.#snapshots, unreadable: this.unreadable }),
     progress: () => undefined,
     readShards: () => Readable.from([]),
     readState: (_, { id }) => Readable.from(assertDefined(this.#lines.get(id), "it is listed")),
     flush: (_, { endedAtMs: fromMs }, uuids) => {
-      const coverage = { fromMs, untilMs: Infinity, mayContinue: false, ...this.coverage };
+      const coverage = {
+        fromMs,
+        earliestMs: fromMs,
+        untilMs: Infinity,
+        mayContinue: false,
+        ...this.coverage,
+      };
       return Promise.resolve(new Map(uuids.map((uuid) => [uuid, coverage])));
     },
+    flushRecords: () => Promise.resolve(true),
+    listRecords: () =>
+      Promise.resolve({
+        timesOf: () => ({ fromMs: -Infinity, toMs: Infinity }),
+        lastUploadBefore: () => undefined,
+        recordAt: () => Promise.resolve(undefined),
+        lastFound: () => Promise.resolve([]),
+      }),
     cleanUp: () => Promise.resolve(3),
     removeCluster: () => Promise.resolve(7),
     startTest: (_, { id: snapshotId, name: snapshotName }) => {
@@ -54,7 +68,7 @@ export class FakeSnapshots {
     },
     testStatus: () => this.#test,
     runPolicy: (name) => Promise.resolve({ id: "id", name: `${name}-now` }),
-    health: () => ({ repositories: [], policies: [] }),
+    health: () => ({ repositories: [], policies: [], wallMs: 0, policyMs: 0 }),
   };
 
   constructor(clusterUuid: string) {
@@ -98,6 +112,8 @@ export class FakeSnapshots {
       docsCount: 0,
       totalBytes: 0,
       addedBytes: 0,
+      firstMarkMs: Infinity,
+      hasWholeLog: false,
       failures: [],
       ...overrides,
     });

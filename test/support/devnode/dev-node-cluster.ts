@@ -91,6 +91,8 @@ export interface MasterOptions {
   readonly network?: Pick<NodeNetwork, "callNode">;
   readonly options?: Partial<ControllerOptions>;
   readonly log?: Logger;
+  /** The wall clock of this master, if it differs from that of the other machines. */
+  readonly wallMs?: () => number;
 }
 
 interface Master {
@@ -156,7 +158,9 @@ export class DevNodeCluster {
       return `${this.#idPrefix}${String(this.#idsCount)}`.padEnd(22, "-"); // The length of a real ID.
     };
     const network = given.network ?? this.networkOf("master");
-    const leaderClock = this.clock.pausable; // `pauseLeader` delays only the timers of this clock.
+    const { wallMs = () => this.clock.wallMs() } = given;
+    // `pauseLeader` delays only the timers of this clock.
+    const leaderClock = { ...this.clock.pausable, wallMs };
     const defer = (callback: () => void): void => {
       leaderClock.after(0, callback);
     };

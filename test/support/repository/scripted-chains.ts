@@ -15,7 +15,7 @@ import type { SyncSnapshotsRequest } from "../../../src/common/generated/quiddit
 import type { SyncSnapshotsResponse__Output } from "../../../src/common/generated/quidditch/data/SyncSnapshotsResponse.js";
 import { pause } from "../../../src/common/host/pause.js";
 import type { SnapshotTuning } from "../../../src/node/library/snapshots/limits.js";
-import { formatKey, formatText, manifestFolder } from "../../../src/common/repository/keys.js";
+import { formatKey, formatTexts, manifestFolder } from "../../../src/common/repository/keys.js";
 import { type Manifest, manifestObjects } from "../../../src/common/repository/manifest.js";
 import type { SealedStore } from "../../../src/common/repository/object-store.js";
 import { seal, sealedStore } from "../../../src/common/repository/sealing.js";
@@ -48,7 +48,7 @@ export class ScriptedChains {
     this.shard = shard;
     this.leader = { cluster_uuid: stats.cluster_uuid ?? "", epoch: stats.epoch ?? 0 };
     this.#indexUuid = shard.primary.copies[0]?.record.indexUuid ?? "";
-    this.put(formatKey(this.leader.cluster_uuid), Buffer.from(formatText));
+    this.put(formatKey(this.leader.cluster_uuid), Buffer.from(formatTexts[1]));
   }
 
   /** The shard has two copies with 100 documents, and trims its log as early as possible. */

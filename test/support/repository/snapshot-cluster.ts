@@ -1,4 +1,6 @@
 /** A real leader and two nodes of the library with a repository in memory, in virtual time. */
+import { once } from "node:events";
+
 import { assert, assertDefined } from "../../../src/common/base/assert.js";
 import type {
   LeaderSnapshots,
@@ -16,6 +18,14 @@ import { LibraryNode } from "../node-library/library-node.js";
 import { clientOf } from "../node-library/scripted-shard.js";
 import { settledProbe } from "../virtual-clock.js";
 import { MemoryStore } from "./memory-store.js";
+import { featureVersionMax } from "../../../src/master/state/versions.js";
+import { isAnchor } from "../../../src/master/leader/snapshots/stored-snapshots.js";
+import { plainCaller } from "../../../src/common/security/access/callers.js";
+import type {
+  RequestOf,
+  ResponseOf,
+  UnaryMethod,
+} from "../../../src/common/net/protocol/methods.js";
 
 export const backups: RepositorySpec = {
   name: "backups",
@@ -54,9 +64,11 @@ export class SnapshotCluster {
   readonly store: MemoryStore = new MemoryStore(5);
   readonly nodes: LibraryNode[] = [];
   readonly #client: Documents;
-  requestsCount = 0;
+  readonly requests: StoreRequest[] = [];
   fails: (request: StoreRequest) => boolean = () => false;
   hangs = false;
+  /** These nodes see another folder in place of the repository. */
+  readonly otherFolders: Map<string, MemoryStore> = new Map<string, MemoryStore>();
   /** Listings omit the keys that contain this text. */
   unlisted: string | undefined;
 
@@ -66,14 +78,19 @@ export class SnapshotCluster {
   }
 
   /** The cluster has the repository, and the index `books` with a shard on each node. */
-  static async open(): Promise<SnapshotCluster> {
+  static async open(
+    featureVersion: number = featureVersionMax,
+    logBytesMax = 1,
+  ): Promise<SnapshotCluster> {
     const cluster = await DevNodeCluster.withNodes(1, 0);
     const site = new SnapshotCluster(cluster);
     cluster.useWallClock();
-    cluster.plane.fixture.upgrade();
+    const realMs = cluster.clock.wallMs.bind(cluster.clock);
+    cluster.clock.wallMs = () => realMs() + cluster.clock.wallOffsetMs;
+    await cluster.propose({ kind: "cluster.upgrade", featureVersion });
     site.changeLeader();
     const errors: unknown[] = [];
-    const tuning = { ...defaultTuning, logBytesMax: 1 };
+    const tuning = { ...defaultTuning, logBytesMax };
     for (const nodeId of ["n1", "n2"]) {
       const node = new LibraryNode(cluster, { nodeId, tuning, diskMsMax: 1 });
       node.snapshots = { findStore: () => site.#storeOf(nodeId) };
@@ -83,8 +100,7 @@ export class SnapshotCluster {
     }
     await cluster.clock.advance(2_000);
     assert(errors.length === 0, "the nodes start");
-    await site.verify(backups);
-    await cluster.propose({ kind: "repository.set", repository: backups });
+    await site.register();
     await site.createIndex("books");
     return site;
   }
@@ -98,7 +114,11 @@ export class SnapshotCluster {
   }
 
   get listed(): readonly ListedSnapshot[] {
-    return this.leader.list(backups.name)?.snapshots ?? [];
+    return this.leader.list(backups.name)?.snapshots.filter((one) => !isAnchor(one)) ?? [];
+  }
+
+  get anchors(): readonly ListedSnapshot[] {
+    return this.leader.list(backups.name)?.snapshots.filter(isAnchor) ?? [];
   }
 
   get problem(): string | undefined {
@@ -123,13 +143,18 @@ export class SnapshotCluster {
     await this.until(() => this.cluster.isComplete(name));
   }
 
-  async write(id: string): Promise<void> {
+  async write(id: string, index = "books"): Promise<void> {
     const source = Buffer.from("{}");
-    await this.run(this.#client.write("books", [{ action: "index", id, source }]));
+    await this.run(this.#client.write(index, [{ action: "index", id, source }]));
   }
 
-  verify(spec: RepositorySpec): Promise<readonly string[]> {
+  verify(spec: RepositorySpec): ReturnType<LeaderSnapshots["verify"]> {
     return this.run(this.leader.verify(spec, { isRegistration: true, checksAllNodes: true }));
+  }
+
+  async register(repository: RepositorySpec = backups): Promise<void> {
+    const { id } = await this.verify(repository);
+    await this.cluster.propose({ kind: "repository.set", repository, ...(id && { id }) });
   }
 
   async begin(name: string, allowsPartial = false): Promise<void> {
@@ -159,6 +184,64 @@ export class SnapshotCluster {
     await this.idle();
   }
 
+  /** Calls a handler with the role admin. */
+  async call<Method extends UnaryMethod>(
+    method: Method,
+    request: RequestOf<Method>,
+  ): Promise<ResponseOf<Method>> {
+    const { signal } = new AbortController();
+    const caller = {
+      peerAddress: "admin:1",
+      signal,
+      deadlineMs: 60_000,
+      identity: plainCaller(["admin"]),
+    };
+    return (await this.run(this.cluster.api(method, request, caller))) as ResponseOf<Method>;
+  }
+
+  /** Stores the policy `all`, and waits for its first snapshot and record. */
+  async protect(changes: Partial<PolicySpec> = {}): Promise<ListedSnapshot> {
+    const policy = { ...yearly, ...changes };
+    await this.cluster.propose({ kind: "snapshotPolicy.set", policy });
+    await this.run(this.leader.runPolicy(policy.name));
+    const snapshot = await this.newest();
+    await this.wait(2000);
+    return snapshot;
+  }
+
+  /** Restores under names that begin with `old-`. Returns the number of documents of each source. */
+  async restore(
+    moment: number | "latest",
+    indices: string[] = [],
+  ): Promise<{ counts: Record<string, number>; warnings: string[] }> {
+    const renaming = { rename_pattern: "^", rename_replacement: "old-", include_aliases: false };
+    const request = {
+      repository: backups.name,
+      point_in_time: String(moment),
+      indices,
+      ...renaming,
+    };
+    const response = await this.call("RestoreSnapshot", request);
+    const counts: Record<string, number> = {};
+    for (const { name, uuid, source_name: source } of response.indices) {
+      await this.until(() => this.cluster.isComplete(name));
+      const copies = this.nodes.flatMap((node) =>
+        [0, 1].flatMap((shard) => node.find(uuid, shard) ?? []),
+      );
+      counts[source] = copies.reduce((sum, copy) => sum + copy.documentsCount, 0);
+      await this.cluster.propose({ kind: "index.delete", name });
+    }
+    return { counts, warnings: response.warnings };
+  }
+
+  /** Returns the present time, with a margin on both sides. */
+  async moment(): Promise<number> {
+    await this.wait(600);
+    const nowMs = this.cluster.clock.wallMs();
+    await this.wait(100);
+    return nowMs;
+  }
+
   /** Returns the reason of the failure, or an empty text. */
   async test(snapshot: ListedSnapshot): Promise<string | undefined> {
     this.leader.startTest(backups.name, snapshot);
@@ -184,20 +267,25 @@ export class SnapshotCluster {
   }
 
   #storeOf(nodeId: string): SealedStore {
-    const store = sealedStore(this.store);
-    const admit = async (action: keyof SealedStore, key: string): Promise<void> => {
-      this.requestsCount += 1;
-      if (this.hangs) await new Promise(() => undefined);
+    const store = (): SealedStore => sealedStore(this.otherFolders.get(nodeId) ?? this.store);
+    const admit = async (
+      action: keyof SealedStore,
+      key: string,
+      signal: AbortSignal,
+    ): Promise<void> => {
+      this.requests.push({ nodeId, action, key });
+      if (this.hangs) await once(signal, "abort");
+      signal.throwIfAborted();
       if (this.fails({ nodeId, action, key })) throw new Error("the store is broken");
     };
     return {
-      read: (key, signal) => admit("read", key).then(() => store.read(key, signal)),
+      read: (key, signal) => admit("read", key, signal).then(() => store().read(key, signal)),
       write: (key, bytes, signal) =>
-        admit("write", key).then(() => store.write(key, bytes, signal)),
-      delete: (key, signal) => admit("delete", key).then(() => store.delete(key, signal)),
+        admit("write", key, signal).then(() => store().write(key, bytes, signal)),
+      delete: (key, signal) => admit("delete", key, signal).then(() => store().delete(key, signal)),
       list: async (request, signal) => {
-        await admit("list", request.prefix);
-        const { keys, next } = await store.list(request, signal);
+        await admit("list", request.prefix, signal);
+        const { keys, next } = await store().list(request, signal);
         const { unlisted } = this;
         return {
           keys: keys.filter((key) => unlisted === undefined || !key.includes(unlisted)),

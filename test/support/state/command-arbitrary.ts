@@ -366,6 +366,7 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
       settings: dictionary(text),
     }),
   }),
+  "repository.identify": fc.record({ name: text, locationVersion: count, id: text }),
   "repository.delete": fc.record({ name: text }),
   "snapshot.create": fields(
     {
@@ -379,7 +380,7 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
     },
     { run },
   ),
-  "snapshot.start": fc.record({ epoch: count, id: text }),
+  "snapshot.start": fields({ epoch: count, id: text }, { wallMs: count }),
   "snapshot.finish": fc.record({
     epoch: count,
     id: text,
@@ -395,7 +396,7 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
     { run },
   ),
   "snapshot.deleted": fc.record({ epoch: count, ids: shortList(text) }),
-  "snapshotPolicy.set": fields({ policy }, { expectedVersion: count }),
+  "snapshotPolicy.set": fields({ policy }, { expectedVersion: count, wallMs: count }),
   "snapshotPolicy.enable": fc.record({ name: text, isEnabled: flag }),
   "snapshotPolicy.delete": fc.record({ name: text }),
   "snapshotPolicy.ran": fields(

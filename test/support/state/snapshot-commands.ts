@@ -19,7 +19,7 @@ const options = { includesGlobalState: true, allowsPartial: false, metadataJson:
 /** Returns a cluster with the repository, and the nodes n1 and n2, which support snapshots. */
 export function clusterWithRepository(): StateFixture {
   const cluster = new StateFixture();
-  cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 23 });
+  cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 25 });
   for (const command of [snapshotNode("n1"), snapshotNode("n2"), repositorySet()])
     cluster.ok(command);
   return cluster;

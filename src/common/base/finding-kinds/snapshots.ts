@@ -8,6 +8,8 @@ export type SnapshotKind =
   | "snapshot_overdue"
   | "snapshot_policy_stopped"
   | "snapshot_deletion_failed"
+  | "late_snapshot_deletion"
+  | "ambiguous_retention"
   | "indices_without_snapshot"
   | "log_not_uploaded"
   | "restore_test_failed"
@@ -16,7 +18,9 @@ export type SnapshotKind =
 export const snapshotKinds: Section<SnapshotKind> = {
   repository_unreachable: {
     severities: ["warning"],
-    cause: "Requests to a repository fail or hang. Writes and searches continue.",
+    cause:
+      "Requests to a repository fail or hang, or a node finds another folder in its place. " +
+      "Writes and searches continue.",
     remedy:
       "Check the mount or the bucket, its free space, and the [settings of the data " +
       "nodes](snapshots.md#settings-of-the-data-nodes). Uploads resume automatically.",
@@ -56,6 +60,22 @@ export const snapshotKinds: Section<SnapshotKind> = {
     cause: "A policy could not delete its expired snapshots, so the repository grows.",
     remedy: "Correct the cause in the message. The policy tries again on its schedule.",
   },
+  late_snapshot_deletion: {
+    severities: ["warning"],
+    cause:
+      "A policy will delete snapshots that are already overdue. This follows a shorter retention, " +
+      "a long pause, or a jump of the clock. The message has the time of the deletion.",
+    remedy:
+      "If the deletion is intended, do nothing. Otherwise, correct the clock or the policy before " +
+      "that time.",
+  },
+  ambiguous_retention: {
+    severities: ["warning"],
+    cause:
+      "A stored time has the unit `M`, which means minutes. Or a schedule has more than five " +
+      "fields, of which the first one means seconds. Requests can no longer set such values.",
+    remedy: "Write months in days, such as `180d`, and give each schedule five fields.",
+  },
   indices_without_snapshot: {
     severities: ["warning"],
     cause: "An index has belonged to a policy for 30 minutes, but has no complete snapshot.",
@@ -64,8 +84,8 @@ export const snapshotKinds: Section<SnapshotKind> = {
   log_not_uploaded: {
     severities: ["warning"],
     cause:
-      "The newest restorable state of an index of a policy is more than 20 minutes old. " +
-      "Normally, primaries upload new writes every minute.",
+      "The newest restorable state of a policy is more than 20 minutes old. Normally, new writes " +
+      "and changes of the metadata are uploaded every minute.",
     remedy:
       "Check the repository and the health of the index. Then run `quidditch-admin snapshot " +
       "create --policy POLICY`.",

@@ -23,6 +23,7 @@ import { durationText } from "../../../common/base/text.js";
 import type { ClusterState } from "../../../common/model/model.js";
 import { formatFindings } from "./format-findings.js";
 import { heldDeletionFindings } from "./held-deletion-findings.js";
+import { retentionFindings } from "./retention-findings.js";
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {
   const { state, movedTo } = facts;
@@ -41,6 +42,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...protectionFindings(state),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...snapshotFindings(facts),
+    ...retentionFindings(facts.state),
     ...lifecycleFindings(facts),
     ...heldDeletionFindings(facts),
     ...backupFindings(facts),

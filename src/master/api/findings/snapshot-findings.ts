@@ -7,9 +7,11 @@ import type {
   SnapshotPolicy,
   TaskResult,
   TaskStatus,
+  Schedule,
 } from "../../../common/model/snapshot-policy.js";
 import { listed, shardText, timeText } from "../words.js";
 import type { ClusterFacts } from "./facts.js";
+import { counted } from "../../../common/base/counted.js";
 
 type Facts = Pick<ClusterFacts, "state" | "nowMs" | "snapshots">;
 
@@ -23,16 +25,18 @@ const newIndexGraceMs = 30 * minuteMs;
 export function snapshotFindings(facts: Facts): Finding[] {
   const { state, snapshots } = facts;
   if (snapshots === undefined) return [];
+  const { wallMs, policyMs } = snapshots;
   const ofPolicies = snapshots.policies.flatMap((health) => {
     const policy = state.snapshotPolicies.get(health.name);
     if (policy === undefined) return [];
     if (!policy.isEnabled) return [stoppedFinding(policy, snapshots)];
     return [
-      creationFinding(policy, health, facts),
-      uploadFinding(health, facts),
-      unprotectedFinding(policy, health, facts),
-      testFinding(policy, health, facts),
+      creationFinding(policy, health, policyMs),
+      uploadFinding(health, wallMs),
+      unprotectedFinding(policy, health, facts, policyMs),
+      testFinding(policy, health, policyMs),
       deletionFinding(policy),
+      lateDeletionFinding(policy, health),
     ];
   });
   return [
@@ -127,7 +131,7 @@ function stoppedFinding({ name, creation }: SnapshotPolicy, { policies }: Snapsh
     consequences: ["It takes no snapshots, and uploads no new writes"],
     advice: "Start it, or delete it",
     commands: [
-      commandLine`snapshot schedule ${creation?.cron ?? "daily"} --policy ${name}`,
+      commandLine`snapshot schedule ${namedWhen(creation)} --policy ${name}`,
       commandFor("snapshot unschedule", name),
     ],
   });
@@ -136,7 +140,7 @@ function stoppedFinding({ name, creation }: SnapshotPolicy, { policies }: Snapsh
 function creationFinding(
   { name, tasks }: SnapshotPolicy,
   { snapshotDueAtMs: dueAtMs = Infinity }: PolicyHealth,
-  { nowMs }: Facts,
+  nowMs: number,
 ): Finding | undefined {
   const failure = currentFailure(tasks.creation);
   if (failure !== undefined) {
@@ -157,18 +161,23 @@ function creationFinding(
   });
 }
 
-function uploadFinding(health: PolicyHealth, { nowMs }: Facts): Finding | undefined {
+function uploadFinding(health: PolicyHealth, nowMs: number): Finding | undefined {
   const { name, isKnown, restorableAtMs = nowMs, lagging } = health;
   if (!isKnown || lagging === undefined || nowMs - restorableAtMs <= uploadGraceMs) {
     return undefined;
   }
   const reason = lagging.reason === "" ? "" : `: ${lagging.reason}`;
+  const { indexName } = lagging;
+  const what = indexName === "" ? "changes of the metadata" : `new writes of index ${indexName}`;
   return newFinding("log_not_uploaded", {
     subjects: [name],
-    text: `Policy ${name} has not uploaded the new writes of index ${lagging.indexName}${reason}`,
+    text: `Policy ${name} has not uploaded the ${what}${reason}`,
     consequences: [`Writes after ${timeText(restorableAtMs)} may not be restorable`],
     advice: "Check the repository and the index, and take a snapshot",
-    commands: [commandFor("index show", lagging.indexName), runCommand(name)],
+    commands: [
+      indexName === "" ? "snapshot status" : commandFor("index show", indexName),
+      runCommand(name),
+    ],
     startedMs: restorableAtMs,
   });
 }
@@ -177,9 +186,10 @@ function unprotectedFinding(
   { name, updatedAtMs }: SnapshotPolicy,
   { isKnown, unprotected }: PolicyHealth,
   { state, nowMs }: Facts,
+  policyMs: number,
 ): Finding | undefined {
   const limitMs = nowMs - newIndexGraceMs;
-  if (!isKnown || updatedAtMs >= limitMs) return undefined;
+  if (!isKnown || Math.abs(policyMs - updatedAtMs) <= newIndexGraceMs) return undefined;
   const old = unprotected.filter((one) => (state.indices.get(one)?.createdAtMs ?? nowMs) < limitMs);
   if (old.length === 0) return undefined;
   return newFinding("indices_without_snapshot", {
@@ -193,7 +203,7 @@ function unprotectedFinding(
 function testFinding(
   { name, tasks }: SnapshotPolicy,
   { testDueAtMs: dueAtMs = Infinity }: PolicyHealth,
-  { nowMs }: Facts,
+  nowMs: number,
 ): Finding | undefined {
   const testCommand = commandLine`snapshot test --policy ${name}`;
   const failure = currentFailure(tasks.test);
@@ -225,6 +235,27 @@ function deletionFinding({ name, deletion, tasks }: SnapshotPolicy): Finding | u
     commands: ["snapshot list"],
     startedMs: failure.endedAtMs,
   });
+}
+
+function lateDeletionFinding(
+  { name }: SnapshotPolicy,
+  { announced }: PolicyHealth,
+): Finding | undefined {
+  if (announced === undefined) return undefined;
+  const { names, untilMs } = announced;
+  return newFinding("late_snapshot_deletion", {
+    subjects: [name],
+    text: `Policy ${name} will delete ${counted(names.length, "snapshot")} at ${timeText(untilMs)}: ${listed(names)}`,
+    consequences: ["The deletion is overdue, which can follow a change of the policy or the clock"],
+    advice:
+      "To keep the snapshots, correct the clock or the policy before that time. The command deletes the policy, and keeps its snapshots",
+    commands: [commandFor("snapshot unschedule", name)],
+  });
+}
+
+/** The command takes only five fields. */
+function namedWhen(creation: Schedule | undefined): string {
+  return creation?.cron.trim().split(/\s+/).length === 5 ? creation.cron : "daily";
 }
 
 function currentFailure({ failuresCount, lastFailure }: TaskStatus): TaskResult | undefined {

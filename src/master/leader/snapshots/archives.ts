@@ -108,7 +108,7 @@ export class Archives {
   isProven({ lifecycle }: IndexRecord): boolean {
     const { proof, snapshot } = lifecycle ?? {};
     if (snapshot === undefined || proof?.epoch !== this.#context.session.epoch) return false;
-    const nowMs = this.#context.wallMs();
+    const nowMs = this.#context.clusterMs();
     const provenAtMs = this.#provenAtMs.get(proof) ?? nowMs;
     this.#provenAtMs.set(proof, provenAtMs);
     const delayMs = settingValue(this.#context.state.settings, clusterSettings.lateDeleteDelay);

@@ -13,6 +13,8 @@ import {
   isReadable,
   tipsOf,
   visibleManifest,
+  isAnchor,
+  isScheduled,
 } from "./stored-snapshots.js";
 
 export class Catalog {
@@ -24,6 +26,7 @@ export class Catalog {
   readonly #others = new Map<string, ClusterCatalog>();
   readonly #ownList = lastResult<SnapshotList>();
   readonly #tips = lastResult<ReadonlyMap<string, IndexTip>>();
+  readonly #policyTips = lastResult<ReadonlyMap<string, IndexTip>>();
   readonly #byId = lastResult<ReadonlyMap<string, ListedSnapshot>>();
   #refreshedAtMs = -Infinity;
 
@@ -49,6 +52,18 @@ export class Catalog {
     return this.#tips([snapshots], () => tipsOf(snapshots));
   }
 
+  /** Like {@link tips}, without manual snapshots and archives, which have their own lives. */
+  get policyTips(): ReadonlyMap<string, IndexTip> {
+    const { snapshots } = this.ownList;
+    return this.#policyTips([snapshots], () =>
+      tipsOf(snapshots.filter(({ policy }) => policy !== "")),
+    );
+  }
+
+  newestScheduled(policy: string): ListedSnapshot | undefined {
+    return this.ownList.snapshots.findLast((one) => one.policy === policy && isScheduled(one));
+  }
+
   findOwn(id: string): ListedSnapshot | undefined {
     const { snapshots } = this.ownList;
     return this.#byId([snapshots], () => new Map(snapshots.map((one) => [one.id, one]))).get(id);
@@ -59,9 +74,7 @@ export class Catalog {
     if (lists.length === 0) return this.ownList;
     lists.push(this.ownList);
     return {
-      snapshots: lists
-        .flatMap((one) => one.snapshots)
-        .sort((a, b) => a.startedAtMs - b.startedAtMs),
+      snapshots: interleaved(lists.map((one) => one.snapshots)),
       unreadable: lists.flatMap((one) => one.unreadable),
     };
   }
@@ -119,9 +132,24 @@ export class Catalog {
       .flatMap((snapshot) => visibleManifest(snapshot) ?? []);
     return {
       snapshots: manifests.filter(isReadable).sort(compareSnapshots),
-      unreadable: manifests.filter((manifest) => !isReadable(manifest)),
+      unreadable: manifests.flatMap((one) =>
+        isReadable(one) || (isAnchor(one) && !one.hasHead) ? [] : one,
+      ),
     };
   }
+}
+
+/** Orders the snapshots of several clusters by time. Each cluster keeps its order. */
+function interleaved(lists: readonly (readonly ListedSnapshot[])[]): ListedSnapshot[] {
+  const timed = lists.flatMap((snapshots) => {
+    let atMs = Infinity;
+    const newestFirst = snapshots.toReversed().map((snapshot) => {
+      atMs = Math.min(atMs, snapshot.startedAtMs);
+      return { snapshot, atMs };
+    });
+    return newestFirst.reverse();
+  });
+  return timed.sort((a, b) => a.atMs - b.atMs).map(({ snapshot }) => snapshot);
 }
 
 /** Returns the names of the folders that can belong to a cluster, unlike `lost+found`. */

@@ -1,7 +1,7 @@
 /** The current orders for the chains of one repository, and the reports of their primaries. */
 import type { ChainReport__Output } from "../../../common/generated/quidditch/data/ChainReport.js";
 import type { Context } from "./context.js";
-import type { Problem } from "./leader-snapshots.js";
+import type { Problem, ListedIndex } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import {
   chainOrders,
@@ -10,9 +10,11 @@ import {
   orderKey,
   type PlacedOrder,
 } from "./orders.js";
+import { lastResult } from "../../../common/base/last-result.js";
 
 interface ChainStatus {
   readonly nodeId: string;
+  readonly indexUuid: string;
   readonly chain: string;
   /** The highest time that a primary has reported for this chain. */
   readonly completeMs: number;
@@ -28,8 +30,9 @@ export class ChainTracker {
   problem: Problem | undefined;
   readonly #context: Context;
   readonly #statuses = new Map<string, ChainStatus>();
-  /** The chains that a test has found damaged. The node can have failed to mark them. */
+  /** The chains that a test or a restore has found damaged. The node can have failed to mark them. */
   readonly #damaged = new Set<string>();
+  readonly #liveUuids = lastResult<ReadonlySet<string>>();
   readonly #flushes = new Set<OrderInput["flushes"][number]>();
 
   constructor(context: Context) {
@@ -39,9 +42,13 @@ export class ChainTracker {
   update(input: Omit<OrderInput, "flushes">): void {
     this.orders = chainOrders({ ...input, flushes: [...this.#flushes] });
     this.problem = undefined;
-    for (const [key, { nodeId, problem }] of this.#statuses) {
+    const { indices } = input.state;
+    const liveUuids = (): ReadonlySet<string> =>
+      this.#liveUuids([indices], () => new Set([...indices.values()].map(({ uuid }) => uuid)));
+    for (const [key, { nodeId, indexUuid, problem }] of this.#statuses) {
       const placed = this.orders.get(key);
-      if (placed === undefined) this.#statuses.delete(key);
+      // After the stop of a policy, the next snapshot still needs the end of a chain that it replaces.
+      if (placed === undefined && !liveUuids().has(indexUuid)) this.#statuses.delete(key);
       if (problem === undefined || placed?.nodeId !== nodeId) continue;
       if (problem.sinceMs < (this.problem?.sinceMs ?? Infinity)) this.problem = problem;
     }
@@ -56,9 +63,11 @@ export class ChainTracker {
     const message = `node [${nodeId}]: ${report.problem.slice(0, limits.reasonLengthMax)}`;
     const sinceMs = known?.problem?.sinceMs ?? this.#context.wallMs();
     // A time from a clock that was ahead must not hide the later reports.
-    const knownMs = Math.min(known?.completeMs ?? 0, this.#context.wallMs());
+    const isAhead = (known?.completeMs ?? 0) > this.#context.wallMs();
+    const knownMs = isAhead && report.complete_ms > 0 ? 0 : (known?.completeMs ?? 0);
     this.#statuses.set(key, {
       nodeId,
+      indexUuid: report.index_uuid,
       chain: report.chain,
       completeMs: Math.max(report.complete_ms, knownMs),
       hasGap: report.has_gap,
@@ -79,6 +88,14 @@ export class ChainTracker {
 
   isDamaged(key: string, chain: string): boolean {
     return this.#damaged.has(`${key}/${chain}`);
+  }
+
+  /** True if the primaries cannot continue a chain of this index of a snapshot. */
+  isBroken({ uuid, shards }: ListedIndex): boolean {
+    return shards.some(({ number, chain }) => {
+      const key = orderKey(uuid, number);
+      return this.isDamaged(key, chain) || this.statusOf(key, chain)?.hasGap === true;
+    });
   }
 
   /**

@@ -73,7 +73,7 @@ export class ClusterCatalog {
   async writeMarkers(ids: readonly string[]): Promise<void> {
     try {
       await inParallel(ids, async (id) => {
-        const key = markerKey(this.clusterUuid, id, this.#context.wallMs());
+        const key = markerKey(this.clusterUuid, id, this.#context.clusterMs());
         await this.#link.write(key);
         this.#noteWritten(key, undefined);
       });
@@ -144,7 +144,7 @@ export class ClusterCatalog {
         lines.push(line);
         indices.push(this.#share(line));
       }
-      const manifest = { ...head, ...totalsOf(lines), folder, indices };
+      const manifest = { ...head, ...totalsOf(lines), ...marksOf(lines), folder, indices };
       this.#manifests.set(folder, manifest);
       return manifest;
     } catch (thrown) {
@@ -177,6 +177,16 @@ function merged(
   const ids = new Set(present.flatMap(([, { manifest }]) => manifest?.id ?? []));
   const hiding = [...known].filter(([, { key }]) => key.kind === "marker" && ids.has(key.id));
   return new Map([...hiding, ...present]);
+}
+
+function marksOf(
+  indices: readonly IndexShards[],
+): Pick<ListedSnapshot, "firstMarkMs" | "hasWholeLog"> {
+  const shards = indices.flatMap((index) => index.shards);
+  return {
+    firstMarkMs: shards.reduce((first, { timeMs }) => Math.min(first, timeMs), Infinity),
+    hasWholeLog: shards.some(({ hasWholeLog }) => hasWholeLog),
+  };
 }
 
 type Sum = "docsCount" | "totalBytes" | "addedBytes";

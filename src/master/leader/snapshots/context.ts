@@ -10,12 +10,15 @@ import type { Leadership } from "../requests/data-node.js";
 import type { SnapshotExchanges } from "../requests/snapshot-wire.js";
 import type { Session } from "../session.js";
 import { limits, type SnapshotTuning } from "./limits.js";
+import { policyTimeMs } from "../../state/snapshots/wall-times.js";
 
 export class Context {
   readonly session: Session;
   readonly tuning: SnapshotTuning;
   /** Schedules a step of the `SnapshotDriver`. */
   readonly wake: () => void;
+  /** The folders of the running probes, which a sweep must keep. */
+  readonly probeFolders: Set<string> = new Set<string>();
   readonly #waits = new Set<() => void>();
 
   constructor(session: Session, tuning: SnapshotTuning, wake: () => void) {
@@ -36,9 +39,19 @@ export class Context {
     return this.session.clock.monotonicMs();
   }
 
-  /** The time of the cluster state. */
+  /** The clock for snapshots, records and moments. It can be set back. */
   wallMs(): number {
+    return Math.floor(this.session.clock.wallMs());
+  }
+
+  /** The time of the cluster state, which never decreases. Markers and holds use it. */
+  clusterMs(): number {
     return Math.floor(this.session.controlPlane.nowMs());
+  }
+
+  /** The clock of the times in jobs and policies. */
+  policyMs(): number {
+    return policyTimeMs(this.state, this.wallMs(), this.clusterMs());
   }
 
   /** The snapshots from which indices are being restored. */

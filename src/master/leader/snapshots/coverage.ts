@@ -74,6 +74,7 @@ async function coverShard(
   const replacedMs = next?.replaced?.chain === chain ? next.replaced.completeMs : 0;
   return {
     fromMs: first?.timeMs ?? 0,
+    earliestMs: first === undefined || first.hasWholeLog ? 0 : first.timeMs,
     untilMs: Math.max(last?.timeMs ?? 0, replacedMs, live.completeMs),
     mayContinue: next === undefined && !live.isKnown,
     isFlushed: live.isFlushed,
@@ -84,6 +85,7 @@ function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean):
   const behind = shards.filter(({ isFlushed }) => !isFlushed);
   return {
     fromMs: Math.max(...shards.map(({ fromMs }) => fromMs)),
+    earliestMs: Math.max(...shards.map(({ earliestMs }) => earliestMs)),
     untilMs: Math.min(...shards.map(({ untilMs }) => untilMs)),
     mayContinue:
       mayBeFollowed && behind.length > 0 && behind.every(({ mayContinue }) => mayContinue),

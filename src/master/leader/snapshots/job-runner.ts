@@ -1,46 +1,35 @@
-/** Starts the snapshots of one repository, one at a time, and writes their manifests. */
-import { manifestFolder, manifestHeadKey } from "../../../common/repository/keys.js";
-import {
-  type Manifest,
-  manifestObjects,
-  type StateLine,
-} from "../../../common/repository/manifest.js";
-import type { ClusterState } from "../../../common/model/model.js";
+/** Starts the snapshots of one repository, one at a time, and ends them. */
 import type { SnapshotOutcome } from "../../../common/model/repository.js";
 import type { SnapshotCreation } from "../../../common/model/snapshot-job.js";
-import { settingLayers } from "../../state/settings/transient-settings.js";
 import { BackgroundTask } from "./background-task.js";
-import type { Catalog } from "./catalog.js";
-import type { ChainTracker } from "./chain-tracker.js";
 import type { Context } from "./context.js";
 import type { Problem } from "./leader-snapshots.js";
-import type { RepositoryLink } from "./repository-link.js";
+import { ManifestWriter, type RunParts } from "./manifest-writer.js";
 import { SnapshotRun } from "./snapshot-run.js";
 
 interface Running {
   readonly run: SnapshotRun;
-  readonly writing: BackgroundTask;
+  readonly writer: ManifestWriter;
   isFinal: boolean;
-  /** Each attempt writes the same bytes to the same keys, because a failed one can still arrive. */
-  frozen?: { readonly folder: string; readonly manifest: Manifest };
 }
 
 const outcomes = { SUCCESS: "success", PARTIAL: "partial", FAILED: "failed" } as const;
 
 export class JobRunner {
   readonly #context: Context;
-  readonly #link: RepositoryLink;
-  readonly #catalog: Catalog;
-  readonly #chains: ChainTracker;
+  readonly #parts: RunParts;
+  readonly #isRecording: () => boolean;
   readonly #proposing: BackgroundTask;
   #running: Running | undefined;
 
-  constructor(context: Context, link: RepositoryLink, catalog: Catalog, chains: ChainTracker) {
-    this.#context = context;
-    this.#link = link;
-    this.#catalog = catalog;
-    this.#chains = chains;
-    this.#proposing = new BackgroundTask(context, `start a snapshot in ${link.spec.name}`);
+  constructor(parts: RunParts, isRecording: () => boolean) {
+    this.#context = parts.context;
+    this.#parts = parts;
+    this.#isRecording = isRecording;
+    this.#proposing = new BackgroundTask(
+      parts.context,
+      `start a snapshot in ${parts.link.spec.name}`,
+    );
   }
 
   get run(): SnapshotRun | undefined {
@@ -48,7 +37,7 @@ export class JobRunner {
   }
 
   get problem(): Problem | undefined {
-    return this.#running?.writing.problem;
+    return this.#running?.writer.task.problem;
   }
 
   /** True while the start of a snapshot is being committed. */
@@ -56,18 +45,18 @@ export class JobRunner {
     return this.#proposing.isRunning;
   }
 
-  /** Takes the jobs, the oldest first. */
-  step(jobs: readonly SnapshotCreation[], mayBegin: boolean): void {
-    const job = jobs.find(({ stage }) => stage === "running") ?? jobs[0];
+  /** Takes the running job, or else the oldest one. */
+  step(job: SnapshotCreation | undefined, mayBegin: boolean): void {
+    const { catalog } = this.#parts;
     if (this.run?.job.id !== job?.id) this.#running = undefined;
     if (job === undefined) return;
-    if (!this.#catalog.isLoaded) this.#abandonIfStuck(job, this.#catalog.task);
+    if (!catalog.isLoaded) this.#abandonIfStuck(job, catalog.task);
     else if (this.#running === undefined && mayBegin) this.#begin(job);
     const running = this.#running;
     if (running === undefined) return;
     running.isFinal ||= running.run.check();
-    if (!running.isFinal || this.#abandonIfStuck(job, running.writing)) return;
-    running.writing.request(() => this.#write(running));
+    if (!running.isFinal || this.#abandonIfStuck(job, running.writer.task)) return;
+    running.writer.task.request(() => this.#write(running));
   }
 
   #begin(job: SnapshotCreation): void {
@@ -77,11 +66,13 @@ export class JobRunner {
       this.#proposing.request(() => context.propose({ kind: "snapshot.start", epoch, id: job.id }));
       return;
     }
-    this.#running = {
-      run: new SnapshotRun(context, job, this.#chains, this.#catalog.tips),
-      writing: new BackgroundTask(context, `write the manifest of ${job.name}`),
-      isFinal: false,
-    };
+    const { chains, catalog } = this.#parts;
+    const { tips } = catalog;
+    const mayBeFirst = this.#isRecording() && job.isArchive !== true;
+    const uuids = mayBeFirst ? job.indices.map(({ uuid }) => uuid) : [];
+    const firstUuids = new Set(uuids.filter((uuid) => !tips.has(uuid)));
+    const run = new SnapshotRun(context, job, chains, { tips, firstUuids });
+    this.#running = { run, writer: new ManifestWriter(this.#parts, run), isFinal: false };
   }
 
   #abandonIfStuck(job: SnapshotCreation, task: BackgroundTask): boolean {
@@ -100,21 +91,12 @@ export class JobRunner {
     return true;
   }
 
-  async #write(running: Running): Promise<void> {
-    const context = this.#context;
-    const { run } = running;
-    // The replaced chains must reach the last mark, or no snapshot covers the moments before it.
-    running.frozen ??= await this.#chains.flush(run.replacingIndices(), () => this.#freeze(run));
-    const { folder, manifest } = running.frozen;
-    const { id, result, reason } = manifest.summary;
-    const partBytes = context.tuning.manifestPartBytes;
-    for (const { key, content } of manifestObjects(folder, manifest, partBytes)) {
-      if (key === manifestHeadKey(folder)) await context.confirmLeadership();
-      if (context.state.snapshotJobs.get(id)?.stage !== "running") return;
-      await this.#link.write(key, content);
-    }
-    await this.#catalog.own.addManifest(id, folder);
-    await this.#finish(run.job, outcomes[result], reason);
+  async #write({ run: { job }, writer }: Running): Promise<void> {
+    const summary = await writer.write(
+      () => (this.#isRecording() ? { hasRecords: true } : {}),
+      () => this.#context.state.snapshotJobs.get(job.id)?.stage === "running",
+    );
+    if (summary !== undefined) await this.#finish(job, outcomes[summary.result], summary.reason);
   }
 
   async #finish(job: SnapshotCreation, outcome: SnapshotOutcome, detail: string): Promise<void> {
@@ -123,49 +105,5 @@ export class JobRunner {
     await this.#context.propose({ kind: "snapshot.finish", epoch, id, outcome, detail });
     const fields = { event: "snapshot-ended", repository, snapshot, outcome, detail };
     log[outcome === "success" ? "info" : "warn"](fields, "snapshot of documents ended");
-  }
-
-  #freeze(run: SnapshotRun): NonNullable<Running["frozen"]> {
-    const { state, leadership, session } = this.#context;
-    const { clusterUuid } = this.#catalog.own;
-    const { job } = run;
-    const reason = run.reason();
-    const failedResult = job.allowsPartial ? "PARTIAL" : "FAILED";
-    const summary = {
-      id: job.id,
-      name: job.name,
-      clusterUuid,
-      clusterName: state.clusterName,
-      featureVersion: state.featureVersion,
-      number: (this.#catalog.ownList.snapshots.at(-1)?.number ?? 0) + 1,
-      result: reason === "" ? "SUCCESS" : failedResult,
-      reason,
-      startedAtMs: job.sinceMs,
-      endedAtMs: this.#context.wallMs(),
-      includesGlobalState: job.includesGlobalState,
-      metadataJson: job.metadataJson,
-      policy: job.policy ?? "",
-      isExtra: job.isExtra === true,
-      ...(job.isArchive && { isArchive: job.isArchive }),
-    } as const;
-    // The records are newer than all marks, so their mappings have the fields of all documents.
-    const records = run.records().map((index): StateLine => ({ kind: "index", index }));
-    const lines = job.includesGlobalState ? [...records, ...globalLines(state)] : records;
-    const rank = { epoch: leadership.epoch, version: state.version };
-    return {
-      folder: manifestFolder(clusterUuid, job.id, rank, session.newId()),
-      manifest: { summary, indices: run.manifestLines(), state: lines },
-    };
-  }
-}
-
-function* globalLines(state: ClusterState): Generator<StateLine> {
-  for (const template of state.templates.sortedValues()) yield { kind: "template", template };
-  for (const policy of state.snapshotPolicies.sortedValues()) yield { kind: "policy", policy };
-  for (const policy of state.lifecyclePolicies.sortedValues()) {
-    yield { kind: "lifecyclePolicy", policy };
-  }
-  for (const [name, value] of Object.entries(settingLayers(state.settings).persistent)) {
-    yield { kind: "setting", name, value };
   }
 }

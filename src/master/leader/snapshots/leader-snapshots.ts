@@ -6,6 +6,7 @@ import type {
   StateLine,
 } from "../../../common/repository/manifest.js";
 import type { RepositorySpec } from "../../../common/model/repository.js";
+import type { IndexMetadata } from "../../../common/model/model.js";
 
 export interface ListedIndex {
   readonly name: string;
@@ -26,6 +27,10 @@ export interface ListedSnapshot extends ManifestHead {
   readonly docsCount: number;
   readonly totalBytes: number;
   readonly addedBytes: number;
+  /** Time of its first mark, on the clock of that primary. */
+  readonly firstMarkMs: number;
+  /** True if a shard can also be restored to the moments before its mark. */
+  readonly hasWholeLog: boolean;
   /** The first failed shards. */
   readonly failures: readonly (FailedShard & { indexName: string; indexUuid: string })[];
 }
@@ -42,7 +47,7 @@ export interface UnreadableSnapshot {
 
 /** Omits each snapshot that has a job in the state at the time of the call. */
 export interface SnapshotList {
-  /** The oldest first. Two clusters can use the same name. */
+  /** The oldest first, with the anchors. Two clusters can use the same name. */
   readonly snapshots: readonly ListedSnapshot[];
   readonly unreadable: readonly UnreadableSnapshot[];
 }
@@ -65,6 +70,8 @@ export interface ShardProgress {
 export interface Coverage {
   /** Time of the last mark of its shards. */
   readonly fromMs: number;
+  /** Before `fromMs` if the chains have the whole log. */
+  readonly earliestMs: number;
   /** The chains have each write that was acknowledged before this time. */
   readonly untilMs: number;
   /** True if a policy may have continued the chains, and no primary can say for how long. */
@@ -81,6 +88,36 @@ export interface RestoreTestStatus {
   readonly endedAtMs: number;
   readonly shardsCount: number;
   readonly testedShardsCount: number;
+}
+
+/** The metadata of a cluster at one version of its state. */
+export interface MetadataRecord {
+  readonly version: number;
+  /** Time of its last change. */
+  readonly atMs: number;
+  readonly featureVersion: number;
+  /** The policies that have selected its indices. */
+  readonly policies: readonly string[];
+  /** By name. */
+  readonly indices: ReadonlyMap<string, IndexMetadata>;
+  /** Undefined if no policy includes the global state. */
+  readonly globalState: readonly StateLine[] | undefined;
+  /** Set if the metadata may have changed between `atMs` and the requested moment. */
+  readonly gap?: "stopped" | "interrupted" | undefined;
+}
+
+export interface RecordHistory {
+  /** The cluster had this version of its state at some time in this range, which can be endless. */
+  timesOf(version: number): { readonly fromMs: number; readonly toMs: number };
+  /** Returns the time of the last upload that has begun before this time. */
+  lastUploadBefore(atMs: number): number | undefined;
+  /** Returns the record in force at this time. Infinity selects the last one. */
+  recordAt(momentMs: number): Promise<MetadataRecord | undefined>;
+  /** Returns the indices that `select` last found in the records from a version up to a time. */
+  lastFound(
+    select: (index: IndexMetadata) => boolean,
+    range: { readonly fromVersion: number; readonly untilMs: number },
+  ): Promise<readonly IndexMetadata[]>;
 }
 
 export interface Problem {
@@ -109,19 +146,24 @@ export interface PolicyHealth {
   /** Time of the first scheduled run after the last success. It can be in the future. */
   readonly snapshotDueAtMs: number | undefined;
   readonly testDueAtMs: number | undefined;
-  /** The newest moment to which all indices that have a snapshot can be restored. */
+  /** The newest moment for which the record and the logs are complete, except for `unprotected`. */
   readonly restorableAtMs: number | undefined;
-  /** The index that determines `restorableAtMs`. The reason can be empty. */
+  /** The index that determines `restorableAtMs`, or "" for the record. The reason can be empty. */
   readonly lagging: { readonly indexName: string; readonly reason: string } | undefined;
   /** Names of the indices without a snapshot. */
   readonly unprotected: readonly string[];
   /** The expired snapshots, while deletions are held and the repository is listed. */
   readonly heldNames?: readonly string[];
+  /** Set while a late deletion waits. */
+  readonly announced?: { readonly names: readonly string[]; readonly untilMs: number } | undefined;
 }
 
 export interface SnapshotHealth {
   readonly repositories: readonly RepositoryHealth[];
   readonly policies: readonly PolicyHealth[];
+  /** The present time on the wall clock, and on the clock of the times in policies. */
+  readonly wallMs: number;
+  readonly policyMs: number;
 }
 
 export interface Verification {
@@ -131,13 +173,20 @@ export interface Verification {
   readonly checksAllNodes: boolean;
 }
 
+export interface Verified {
+  /** The nodes that have passed. */
+  readonly nodeIds: readonly string[];
+  /** The ID that a registration has found or created. */
+  readonly id?: string | undefined;
+}
+
 /**
  * Calls throw a `MasterError`, such as `repository_not_found`, `repository_failed` or `not_leader`.
  * A call to a hanging repository can take a minute, so callers need their own deadline.
  */
 export interface LeaderSnapshots {
-  /** Returns the nodes that have passed. It proposes nothing. */
-  verify(repository: RepositorySpec, options: Verification): Promise<readonly string[]>;
+  /** It proposes nothing. */
+  verify(repository: RepositorySpec, options: Verification): Promise<Verified>;
   /** Reads the changes of the repository into the cache: of this cluster, or of all clusters. */
   refresh(repository: string, scope: "own" | "all"): Promise<void>;
   /** Returns the cache, which always has the changes of this leader. Undefined until a refresh. */
@@ -152,6 +201,10 @@ export interface LeaderSnapshots {
     snapshot: ListedSnapshot,
     indexUuids: readonly string[],
   ): Promise<ReadonlyMap<string, Coverage>>;
+  /** Uploads the changes of the metadata, and the new indices. False if the record stays behind. */
+  flushRecords(repository: string): Promise<boolean>;
+  /** Lists the records that a cluster has uploaded. */
+  listRecords(repository: string, clusterUuid: string): Promise<RecordHistory>;
   /** Both return the number of deleted objects. */
   cleanUp(repository: string): Promise<number>;
   removeCluster(repository: string, clusterUuid: string): Promise<number>;

@@ -20,8 +20,12 @@ export interface SnapshotTuning {
   readonly sweepIntervalMs: number;
   /** Minimum age of a marker that is deleted. No request may be this late. */
   readonly markerLifeMs: number;
-  /** Minimum time between the extra snapshots of a policy. */
+  /** Minimum time between the extra snapshots of a policy, which only format 1 needs. */
   readonly extraGapMs: number;
+  /** Time between the uploads of records while the metadata keeps changing, by default. */
+  readonly recordIntervalMs: number;
+  /** Uploads of a journal, after which the next one begins. */
+  readonly journalUploadsCountMax: number;
 }
 
 export const defaultTuning: SnapshotTuning = {
@@ -34,6 +38,8 @@ export const defaultTuning: SnapshotTuning = {
   sweepIntervalMs: dayMs,
   markerLifeMs: 30 * dayMs,
   extraGapMs: 15 * minuteMs,
+  recordIntervalMs: minuteMs,
+  journalUploadsCountMax: 500,
 };
 
 export const limits = {
@@ -60,10 +66,29 @@ export const limits = {
   flushWaitMs: 10_000,
   /** Time for which a snapshot waits for a primary that was unassigned at its start. */
   unassignedWaitMs: 5_000,
-  /** Time for which an extra snapshot waits for the primaries of the index after a rollover. */
+  /** Time for which an extra snapshot or the restorable time waits for a new index to start. */
   successorWaitMs: 30_000,
   /** Time for which the listings of a network file system can lack a new object. */
   staleListingMs: 120_000,
+  /** Interval at which each node of a policy checks the ID. For a bucket, it uses its last check. */
+  idCheckMs: 10_000,
+  /** Uploads of records that can follow a quiet time at once, and the minimum time between two. */
+  recordBurstCount: 10,
+  recordGapMs: 1_000,
+  /** While more lines wait for their upload, the record loses the times of their changes. */
+  pendingLinesCountMax: 100_000,
+  /** A smaller step of the wall clock goes unnoticed. */
+  clockStepMsMin: 1_000,
+  /** A time that is further in the future is from a wrong clock. */
+  clockLeadMsMax: 600_000,
+  /** Minimum time between two anchors for new indices. */
+  anchorGapMs: 1_000,
+  /** Time for which the finished indices of an anchor wait for the next one. */
+  anchorWaitMs: 10_000,
+  /** Running anchors of each kind: for several indices, and for one that was too slow. */
+  anchorsCountMax: 4,
+  /** Past times without a complete upload that the leader remembers for a policy. */
+  holesCountMax: 100,
   parallelCallsCount: 8,
   listedKeysCountMax: 1_000_000,
   clustersCountMax: 1_000,

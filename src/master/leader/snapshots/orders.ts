@@ -3,7 +3,7 @@
  *
  * - An order names only a chain of a snapshot that is listed, or that was listed while the running
  *   snapshot ran. No sweep has given up such a chain.
- * - Only the order of the running snapshot lets a primary begin a chain.
+ * - Only the order of a running snapshot or anchor lets a primary begin a chain.
  */
 import type { ChainOrder__Output } from "../../../common/generated/quidditch/data/ChainOrder.js";
 import {
@@ -30,13 +30,16 @@ export interface OrderInput {
   readonly followed: readonly IndexRef[];
   /** The oldest first. */
   readonly flushes: readonly { readonly id: string; readonly indices: readonly IndexRef[] }[];
-  readonly running:
-    | {
-        readonly job: Pick<SnapshotCreation, "id" | "indices" | "policy" | "isArchive">;
-        /** Returns the chain for a mark, "" for a new one, or undefined if no mark is needed. */
-        offer(key: string, nodeId: string): string | undefined;
-      }
-    | undefined;
+  /** The running snapshot and anchors. No index is in two of them. */
+  readonly runs: readonly OrderingRun[];
+}
+
+interface OrderingRun {
+  readonly job: Pick<SnapshotCreation, "id" | "indices" | "policy" | "isArchive">;
+  /** The indices whose chains should begin with their first write. */
+  readonly firstUuids: ReadonlySet<string>;
+  /** Returns the chain for a mark, "" for a new one, or undefined if no mark is needed. */
+  offer(key: string, nodeId: string): string | undefined;
 }
 
 export interface PlacedOrder {
@@ -62,12 +65,15 @@ export function primaryNodeOf(shard: ShardRecord): string {
 
 /** Returns the orders by {@link orderKey}. */
 export function chainOrders(input: OrderInput): Map<string, PlacedOrder> {
-  const { state, followed, flushes, running } = input;
+  const { state, followed, flushes, runs } = input;
   const followedUuids = new Set(followed.map(({ uuid }) => uuid));
   const flushIds = new Map(
     flushes.flatMap(({ id, indices }) => indices.map(({ uuid }) => [uuid, id] as const)),
   );
-  const wanted = [followed, running?.job.indices ?? [], ...flushes.map(({ indices }) => indices)];
+  const wanted = [
+    followed,
+    ...[...runs.map(({ job }) => job), ...flushes].map(({ indices }) => indices),
+  ];
   const orders = new Map<string, PlacedOrder>();
   for (const { uuid, shards } of new Set(wanted.flat().flatMap((r) => liveIndex(state, r) ?? []))) {
     const uploads = { follows: followedUuids.has(uuid), flush_id: flushIds.get(uuid) ?? "" };
@@ -80,17 +86,22 @@ export function chainOrders(input: OrderInput): Map<string, PlacedOrder> {
 }
 
 function shardOrder(
-  { repository, tips, running }: OrderInput,
+  { repository, tips, runs }: OrderInput,
   indexUuid: string,
   shard: ShardRecord,
   uploads: Pick<ChainOrder__Output, "follows" | "flush_id">,
 ): PlacedOrder | undefined {
   const nodeId = primaryNodeOf(shard);
   const common = { repository, index_uuid: indexUuid, shard_id: shard.number, ...uploads };
-  const offered = running?.offer(orderKey(indexUuid, shard.number), nodeId);
-  if (running !== undefined && offered !== undefined) {
-    const { id, policy, isArchive = false } = running.job;
-    const mark = { snapshot_id: id, keeps_chain: uploads.follows && policy === undefined };
+  for (const run of runs) {
+    const offered = run.offer(orderKey(indexUuid, shard.number), nodeId);
+    if (offered === undefined) continue;
+    const { id, policy, isArchive = false } = run.job;
+    const mark = {
+      snapshot_id: id,
+      keeps_chain: uploads.follows && policy === undefined,
+      ...(run.firstUuids.has(indexUuid) && { prefers_whole_log: true }),
+    };
     return { nodeId, order: { ...common, ...mark, chain: offered, begins_chain: isArchive } };
   }
   const chain = tips === undefined ? "" : tips.get(indexUuid)?.index.shards[shard.number]?.chain;

@@ -15,16 +15,17 @@ import { type IndexRef, liveIndex } from "./orders.js";
 import {
   isStartingSuccessor,
   needsExtraSnapshot,
-  type Protection,
-  protectionOf,
   selectIndices,
   type Selection,
 } from "./policy-indices.js";
 import type { RepositoryManager } from "./repository-manager.js";
 import type { RestoreTests } from "./restore-tests.js";
-import { expiredSnapshots } from "./retention.js";
+import { expiredSnapshots, type RetentionRules } from "./retention.js";
 import { dueTask, policyTimes } from "./schedule.js";
 import { deletionHold } from "../../state/settings/held-deletions.js";
+import { noProtection, type Protection, ProtectionTracker } from "./protection.js";
+import { LateDeletions } from "./late-deletions.js";
+import { isAnchor } from "./stored-snapshots.js";
 
 interface Begun {
   readonly id: string;
@@ -37,6 +38,10 @@ export class PolicyRunner {
   readonly #tests: RestoreTests;
   readonly #task: BackgroundTask;
   readonly #selection = lastResult<Selection>();
+  readonly #tracker: ProtectionTracker;
+  readonly #late: LateDeletions;
+  /** Monotonic time since which the policy has an unfinished snapshot. */
+  #busySinceMs: number | undefined;
   /** Undefined while the repository is not listed. */
   #protection: Protection | undefined;
 
@@ -44,6 +49,8 @@ export class PolicyRunner {
     this.#context = context;
     this.#tests = tests;
     this.policy = policy;
+    this.#tracker = new ProtectionTracker(context);
+    this.#late = new LateDeletions(context);
     this.#task = new BackgroundTask(context, `run the policy ${policy.name}`);
   }
 
@@ -53,17 +60,19 @@ export class PolicyRunner {
   }
 
   step(manager: RepositoryManager | undefined): void {
+    this.#late.watchClock();
     const isLoaded = manager?.catalog.isLoaded ?? true;
-    this.#protection = isLoaded ? protectionOf(manager, this.#select().indices) : undefined;
-    const { name, repository, isEnabled } = this.policy;
+    this.#protection = isLoaded ? this.#protectionIn(manager) : undefined;
+    const { isEnabled } = this.policy;
     if (!isEnabled || (!isLoaded && manager?.catalog.task.problem === undefined)) return;
     if (manager !== undefined) this.#testIfDue(manager);
-    const jobs = jobsOf(this.#context.state, repository);
-    if (jobs.some((job) => job.stage !== "deleting" && job.policy === name)) return;
-    const task = dueTask(this.policy, this.#context.wallMs(), !this.#isHeld);
+    if (this.#isBusy()) return;
+    const mayDelete = !this.#isHeld && this.#late.waiting(this.policy) === undefined;
+    const task = dueTask(this.policy, this.#context.policyMs(), mayDelete);
     if (task === "creation") this.#request(task, () => this.create());
     else if (task === "deletion") this.#request(task, (run) => this.#delete(run, manager));
-    else if (manager !== undefined) this.#addExtraIfNeeded(manager);
+    else if (manager !== undefined && manager.link.spec.id === undefined)
+      this.#addExtraIfNeeded(manager);
   }
 
   async create(): Promise<Begun> {
@@ -79,7 +88,7 @@ export class PolicyRunner {
 
   health(hasReports: boolean, manager: RepositoryManager | undefined): PolicyHealth {
     const { name, repository, isEnabled } = this.policy;
-    const { creation, test } = policyTimes(this.policy);
+    const { creation, test } = policyTimes(this.policy, this.#context.policyMs());
     return {
       name,
       repository,
@@ -87,16 +96,34 @@ export class PolicyRunner {
       isKnown: hasReports && this.#protection !== undefined,
       snapshotDueAtMs: creation.successDueAtMs,
       testDueAtMs: test.successDueAtMs,
-      ...(this.#protection ?? protectionOf(undefined, [])),
+      ...(this.#protection ?? noProtection),
+      announced: this.#late.waiting(this.policy),
       ...(this.#isHeld &&
         manager?.catalog.isLoaded === true && {
-          heldNames: this.#expired(manager).map((snapshot) => snapshot.name),
+          heldNames: expiredSnapshots(...this.#retention(manager)).map((snapshot) => snapshot.name),
         }),
     };
   }
 
   get #isHeld(): boolean {
-    return deletionHold(this.#context.state.settings, this.#context.wallMs()) !== undefined;
+    return deletionHold(this.#context.state.settings, this.#context.clusterMs()) !== undefined;
+  }
+
+  #protectionIn(manager: RepositoryManager | undefined): Protection {
+    const { indices } = this.#select();
+    if (manager !== undefined) return this.#tracker.update(this.policy, manager, indices);
+    return { ...noProtection, unprotected: indices.map(({ name }) => name) };
+  }
+
+  /** True while a snapshot of the policy waits or runs. */
+  #isBusy(): boolean {
+    const { name, repository } = this.policy;
+    const jobs = jobsOf(this.#context.state, repository);
+    const isBusy = jobs.some((job) => job.stage !== "deleting" && job.policy === name);
+    const nowMs = this.#context.monotonicMs();
+    if (this.#busySinceMs !== undefined) this.#late.creationMs = nowMs - this.#busySinceMs;
+    this.#busySinceMs = isBusy ? (this.#busySinceMs ?? nowMs) : undefined;
+    return isBusy;
   }
 
   #select(): Selection {
@@ -111,7 +138,7 @@ export class PolicyRunner {
     const context = this.#context;
     const run = nextRunOf(this.policy, task, context.session.epoch);
     this.#task.request(async () => {
-      const failure = { isSuccess: false, startedAtMs: context.wallMs() };
+      const failure = { isSuccess: false, startedAtMs: context.policyMs() };
       try {
         await attempt(run);
       } catch (thrown) {
@@ -145,13 +172,13 @@ export class PolicyRunner {
   #addExtraIfNeeded(manager: RepositoryManager): void {
     const { state, tuning } = this.#context;
     const { extra, creation } = this.policy.tasks;
-    const nowMs = this.#context.wallMs();
-    if (nowMs < extra.lastRunAtMs + tuning.extraGapMs) return;
+    if (Math.abs(this.#context.policyMs() - extra.lastRunAtMs) < tuning.extraGapMs) return;
     // The schedule decides when the first snapshot begins.
     if (creation.lastSuccess === undefined && this.#newestScheduled(manager) === undefined) return;
     if (manager.catalog.own.stored === undefined || manager.jobs.run !== undefined) return;
     // A rollover also changes the old index. A snapshot of only that one would delay the next one.
-    if (this.followed.some((index) => isStartingSuccessor(index, nowMs))) return;
+    if (this.followed.some((index) => isStartingSuccessor(index, this.#context.clusterMs())))
+      return;
     const indices = this.followed.filter((index) => needsExtraSnapshot(state, manager, index));
     if (indices.length > 0) this.#request("extra", () => this.#begin("extra", indices));
   }
@@ -162,17 +189,19 @@ export class PolicyRunner {
     if (manager === undefined) throw rejectionError(repositoryNotFound(repository));
     const checkedVersion = context.state.version;
     await manager.catalog.refresh("own");
-    const snapshots = this.#expired(manager)
+    const retention = this.#retention(manager);
+    if (!this.#late.allows(this.policy, ...retention)) return;
+    const snapshots = expiredSnapshots(...retention)
       .slice(0, limits.deletionsCountMax)
       .map(({ id, name }) => ({ id, name }));
     await context.propose({ kind: "snapshot.delete", repository, snapshots, checkedVersion, run });
   }
 
-  #expired(manager: RepositoryManager): Pick<ListedSnapshot, "id" | "name">[] {
+  #retention(manager: RepositoryManager): [listed: ListedSnapshot[], rules: RetentionRules] {
     const context = this.#context;
     const { name: policy, deletion } = this.policy;
     const policies = context.state.snapshotPolicies.sortedValues();
-    return expiredSnapshots(manager.catalog.ownList.snapshots, {
+    const rules = {
       countMin: 1,
       ...deletion,
       policy,
@@ -185,7 +214,8 @@ export class PolicyRunner {
         ...this.#liveArchiveIds(manager),
       ]),
       nowMs: context.wallMs(),
-    });
+    };
+    return [manager.catalog.ownList.snapshots.filter((one) => !isAnchor(one)), rules];
   }
 
   /** Returns the last complete snapshot of each index that has failed in the newest one. */
@@ -206,17 +236,15 @@ export class PolicyRunner {
   }
 
   #testIfDue(manager: RepositoryManager): void {
-    const { nextRunAtMs = Infinity } = policyTimes(this.policy).test;
-    if (this.#context.wallMs() < nextRunAtMs || this.#tests.unfinished.length > 0) return;
+    const nowMs = this.#context.policyMs();
+    const { nextRunAtMs = Infinity } = policyTimes(this.policy, nowMs).test;
+    if (nowMs < nextRunAtMs || this.#tests.unfinished.length > 0) return;
     const snapshot = this.#newestScheduled(manager);
     if (snapshot !== undefined) this.#tests.start(manager, snapshot);
   }
 
   #newestScheduled({ catalog }: RepositoryManager): ListedSnapshot | undefined {
-    return catalog.ownList.snapshots.findLast(
-      ({ policy, isExtra, result }) =>
-        policy === this.policy.name && !isExtra && result !== "FAILED",
-    );
+    return catalog.newestScheduled(this.policy.name);
   }
 }
 

@@ -5,9 +5,8 @@ import type { CallRepositoryResponse__Output } from "../../../common/generated/q
 import type { ObjectReader } from "../../../common/repository/json-lines.js";
 import { BadObjectError } from "../../../common/repository/object-store.js";
 import { hasCapability } from "../../../common/model/model.js";
-import type { RepositorySpec } from "../../../common/model/repository.js";
 import type { NodeTracker } from "../health/node-tracker.js";
-import { wireRepository } from "../requests/snapshot-wire.js";
+import { wireRepository, type IdentifiedSpec } from "../requests/snapshot-wire.js";
 import type { Context } from "./context.js";
 import type { Problem } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
@@ -17,7 +16,9 @@ type Call = (request: CallRepositoryRequest) => Promise<CallRepositoryResponse__
 /** Calls throw a `MasterError`. A change that has failed can still take effect later. */
 export class RepositoryLink {
   /** Its location never changes. */
-  spec: RepositorySpec;
+  spec: IdentifiedSpec;
+  /** True if probes need no `format`. */
+  allowsBareProbes = false;
   readonly #context: Context;
   readonly #onlyNode: NodeTracker | undefined;
   readonly #failedAtMs = new WeakMap<NodeTracker, number>();
@@ -27,7 +28,7 @@ export class RepositoryLink {
   readonly #retried = new Map<unknown, Problem>();
   #isClosed = false;
 
-  constructor(context: Context, spec: RepositorySpec, onlyNode?: NodeTracker) {
+  constructor(context: Context, spec: IdentifiedSpec, onlyNode?: NodeTracker) {
     this.#context = context;
     this.spec = spec;
     this.#onlyNode = onlyNode;
@@ -61,6 +62,11 @@ export class RepositoryLink {
 
   async write(key: string, content: Uint8Array = new Uint8Array()): Promise<void> {
     await this.#onAnyNode((call) => call({ action: "ACTION_WRITE", key, content }));
+  }
+
+  /** Fails unless the folder of this cluster has its format and its ID. */
+  async check(): Promise<void> {
+    await this.#onAnyNode((call) => call({ action: "ACTION_CHECK" }));
   }
 
   list(folder: string, depth: "shallow" | "deep"): Promise<string[]> {
@@ -145,7 +151,8 @@ export class RepositoryLink {
     this.#running.add(running);
     try {
       const repository = wireRepository(this.spec);
-      return await this.#context.call(node, "CallRepository", { ...request, repository });
+      const probe = this.allowsBareProbes && { is_probe: true };
+      return await this.#context.call(node, "CallRepository", { ...request, ...probe, repository });
     } finally {
       this.#running.delete(running);
     }

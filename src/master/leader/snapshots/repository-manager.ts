@@ -9,11 +9,25 @@ import { Catalog } from "./catalog.js";
 import { ChainTracker } from "./chain-tracker.js";
 import type { Context } from "./context.js";
 import { JobRunner } from "./job-runner.js";
-import type { Problem, RepositoryHealth } from "./leader-snapshots.js";
+import type { Problem, RepositoryHealth, RecordHistory } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
-import type { IndexRef } from "./orders.js";
 import { RepositoryLink } from "./repository-link.js";
 import { Sweeper } from "./sweeper.js";
+import { assertDefined } from "../../../common/base/assert.js";
+import type { IndexRecord } from "../../../common/model/model.js";
+import type { SnapshotCreation } from "../../../common/model/snapshot-job.js";
+import { Anchors } from "./anchors.js";
+import { IdKeeper } from "./id-keeper.js";
+import { listRecords } from "./records/record-history.js";
+import { Recorder } from "./records/recorder.js";
+import { RestoreDamage } from "./restore-damage.js";
+import { isAnchor } from "./stored-snapshots.js";
+
+export interface PolicyUploads {
+  readonly policy: string;
+  /** The indices whose primaries upload their log all the time. */
+  readonly indices: readonly IndexRecord[];
+}
 
 export class RepositoryManager {
   readonly name: string;
@@ -21,7 +35,11 @@ export class RepositoryManager {
   readonly catalog: Catalog;
   readonly chains: ChainTracker;
   readonly jobs: JobRunner;
+  readonly recorder: Recorder;
   readonly #context: Context;
+  readonly #anchors: Anchors;
+  readonly #ids: IdKeeper;
+  readonly #damage: RestoreDamage;
   readonly #locationVersion: number;
   readonly #sweeper: Sweeper;
   readonly #marking: BackgroundTask;
@@ -33,8 +51,13 @@ export class RepositoryManager {
     this.link = new RepositoryLink(context, repository);
     this.catalog = new Catalog(context, this.link);
     this.chains = new ChainTracker(context);
-    this.jobs = new JobRunner(context, this.link, this.catalog, this.chains);
-    this.#sweeper = new Sweeper(context, this.link, this.catalog.own);
+    const parts = { context, link: this.link, catalog: this.catalog, chains: this.chains };
+    this.#anchors = new Anchors(parts);
+    this.recorder = new Recorder(parts, this.#anchors);
+    this.jobs = new JobRunner(parts, () => this.recorder.isRecording);
+    this.#ids = new IdKeeper(context, this.name);
+    this.#damage = new RestoreDamage(parts);
+    this.#sweeper = new Sweeper(parts, () => this.#anchors.runs.length > 0);
     this.#marking = new BackgroundTask(context, `delete snapshots in ${this.name}`);
   }
 
@@ -46,40 +69,50 @@ export class RepositoryManager {
     );
   }
 
-  step(followed: readonly IndexRef[]): void {
+  /** Takes the running policies of this repository. */
+  step(uploads: readonly PolicyUploads[]): void {
     const { state, tuning } = this.#context;
     const { name: repository, catalog } = this;
     const jobs = jobsOf(state, repository);
     const creations = jobs.filter((job) => job.stage !== "deleting");
+    const job = creations.find(({ stage }) => stage === "running") ?? creations[0];
     const deletedIds = jobs.filter(({ stage }) => stage === "deleting").map(({ id }) => id);
     if (deletedIds.length > 0) this.#marking.request(() => this.#mark(deletedIds));
     // A sweep comes first, so that a queue of snapshots cannot delay it for ever.
     if (!this.jobs.isStarting) this.#sweeper.step();
-    this.jobs.step(creations, !this.#sweeper.isListing);
+    this.#stepRecords(uploads, creations, job);
+    this.jobs.step(job, !this.#sweeper.isListing && !this.#anchors.hasAny(job?.indices ?? []));
     const running = this.jobs.run;
     const tips = catalog.isLoaded ? catalog.tips : undefined;
-    this.chains.update({ repository, state, tips, followed, running });
+    const followed = uploads.flatMap(({ indices }) => indices);
+    const runs = [...(running ? [running] : []), ...this.#anchors.runs];
+    this.chains.update({ repository, state, tips, followed, runs });
+    this.#damage.step();
+    const use = { isIdle: catalog.isLoaded && job === undefined, hasPolicy: uploads.length > 0 };
+    this.#ids.step(assertDefined(state.repositories.get(repository), "it is registered"), use);
     // A listing reveals a hanging repository long before the deadline of a large upload.
     const idleMs = this.#context.monotonicMs() - (running?.progressAtMs ?? Infinity);
     catalog.keepFresh(idleMs > limits.slowCallMs ? limits.slowCallMs : tuning.refreshIntervalMs);
   }
 
   /** False while the orders depend on manifests that this leader has not read yet. */
-  knowsOrders(followed: readonly IndexRef[]): boolean {
-    return (
-      this.catalog.isLoaded || followed.length + jobsOf(this.#context.state, this.name).length === 0
-    );
+  knowsOrders(uploads: readonly PolicyUploads[]): boolean {
+    const hasJobs = jobsOf(this.#context.state, this.name).length > 0;
+    return this.catalog.isLoaded || !(hasJobs || uploads.some(({ indices }) => indices.length > 0));
   }
 
   note(nodeId: string, report: ChainReport__Output): void {
-    if (this.chains.note(nodeId, report)) this.jobs.run?.note(nodeId, report);
+    if (!this.chains.note(nodeId, report) || report.snapshot_id === "") return;
+    for (const run of [this.jobs.run, ...this.#anchors.runs]) run?.note(nodeId, report);
   }
 
   /** The oldest problem. */
   get problem(): Problem | undefined {
     const { catalog, jobs, chains, link } = this;
-    const parts = [catalog.task, jobs, this.#marking, this.#sweeper.task, chains, link];
-    const problems = parts.flatMap(({ problem }) => problem ?? []);
+    const writers = [jobs, this.#anchors, this.recorder, this.#marking, this.#sweeper.task];
+    const problems = [catalog.task, ...writers, this.#ids, chains, link].flatMap(
+      ({ problem }) => problem ?? [],
+    );
     return problems.sort((a, b) => a.sinceMs - b.sinceMs)[0];
   }
 
@@ -87,7 +120,7 @@ export class RepositoryManager {
     const { name, catalog, problem } = this;
     const { unreadable } = catalog.ownList;
     // An archive has only one index, so it is no restorable state of the cluster.
-    const snapshots = catalog.ownList.snapshots.filter(({ isArchive }) => !isArchive);
+    const snapshots = catalog.ownList.snapshots.filter((one) => !one.isArchive && !isAnchor(one));
     return {
       name,
       isLoaded: catalog.isLoaded,
@@ -96,6 +129,13 @@ export class RepositoryManager {
       newest: snapshots.at(-1),
       unreadable,
     };
+  }
+
+  listRecords(clusterUuid: string): Promise<RecordHistory> {
+    const parts = { context: this.#context, link: this.link, catalog: this.catalog };
+    return listRecords(parts, clusterUuid, (key) => {
+      this.recorder.noteDamage(key);
+    });
   }
 
   async cleanUp(): Promise<number> {
@@ -123,6 +163,27 @@ export class RepositoryManager {
     const count = await this.link.delete(clusterFolder(clusterUuid), "ACTION_DELETE_CLUSTER");
     await this.catalog.refresh("all");
     return count;
+  }
+
+  /** The schedule of a policy decides when its first snapshot begins, and with it its records. */
+  #stepRecords(
+    uploads: readonly PolicyUploads[],
+    creations: readonly SnapshotCreation[],
+    job: SnapshotCreation | undefined,
+  ): void {
+    const { id, isReadOnly } = this.link.spec;
+    const recorded = (id === undefined || isReadOnly ? [] : uploads).flatMap((one) => {
+      const snapshotId = this.catalog.newestScheduled(one.policy)?.id;
+      return snapshotId === undefined ? [] : { ...one, snapshotId };
+    });
+    const unfinished = creations.filter(({ policy }) => policy !== undefined);
+    this.#anchors.step({
+      indices: recorded.flatMap(({ indices }) => indices),
+      owners: [...recorded.map(({ snapshotId }) => snapshotId), ...unfinished.map((one) => one.id)],
+      job,
+      mayBegin: !this.#sweeper.isListing && !this.jobs.isStarting,
+    });
+    this.recorder.step(recorded);
   }
 
   async #mark(deletedIds: readonly string[]): Promise<void> {

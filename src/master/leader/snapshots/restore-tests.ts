@@ -17,7 +17,7 @@ import type { ListedIndex, ListedSnapshot, RestoreTestStatus } from "./leader-sn
 import { limits } from "./limits.js";
 import { orderKey } from "./orders.js";
 import type { RepositoryManager } from "./repository-manager.js";
-import { restorableIndices } from "./stored-snapshots.js";
+import { type TestScope, testScope } from "./test-scope.js";
 
 interface Test {
   readonly manager: RepositoryManager;
@@ -25,6 +25,7 @@ interface Test {
   /** The policy that records the result, or empty. */
   readonly policy: string;
   readonly status: Mutable<RestoreTestStatus>;
+  readonly scope: TestScope;
 }
 
 interface Attempt {
@@ -63,20 +64,21 @@ export class RestoreTests {
       throw new MasterError("overloaded", "too many restore tests are waiting; try again later");
     }
     if (this.#tests.length >= limits.testsCountMax) this.#tests.shift();
+    const scope = testScope(manager.catalog.list().snapshots, snapshot);
     const status: Test["status"] = {
       snapshotId: snapshot.id,
       snapshotName: snapshot.name,
       state: "IN_PROGRESS",
       reason: "",
-      startedAtMs: this.#context.wallMs(),
+      startedAtMs: this.#context.policyMs(),
       endedAtMs: 0,
-      shardsCount: restorableIndices(snapshot).reduce((sum, { shards }) => sum + shards.length, 0),
+      shardsCount: scope.indices.reduce((sum, { index }) => sum + index.shards.length, 0),
       testedShardsCount: 0,
     };
     const isOwn = snapshot.clusterUuid === manager.catalog.own.clusterUuid;
     // An extra snapshot has only some of the policy's indices.
     const policy = isOwn && !snapshot.isExtra ? snapshot.policy : "";
-    const test = { manager, snapshot, status, policy };
+    const test = { manager, snapshot, status, policy, scope };
     this.#tests.push(test);
     this.#queue = this.#queue.then(() => this.#run(test));
     return { ...status };
@@ -102,9 +104,11 @@ export class RestoreTests {
     try {
       await this.#testRecords(test);
       // The test continues after damage, so that the next snapshot replaces all damaged chains.
-      for (const index of restorableIndices(snapshot)) {
-        for (const shard of index.shards) await this.#testShard(test, index, shard);
+      for (const tested of test.scope.indices) {
+        for (const shard of tested.index.shards) await this.#testShard(test, tested, shard);
       }
+      if (test.scope.isNewest)
+        await (await manager.listRecords(snapshot.clusterUuid)).recordAt(Infinity);
     } catch (thrown) {
       crashLaterIfAssertion(thrown, clock);
       isInterrupted = status.reason === "" && hasErrorCode(thrown, "not_leader");
@@ -115,7 +119,7 @@ export class RestoreTests {
     if (!isInterrupted) await this.#record(test);
     const { reason } = status;
     status.state = reason === "" ? "SUCCESS" : "FAILED";
-    status.endedAtMs = this.#context.wallMs();
+    status.endedAtMs = this.#context.policyMs();
     const fields = { repository: manager.name, snapshot: snapshot.name, reason };
     const level = reason === "" ? "info" : "warn";
     log[level]({ event: "restore-test-ended", ...fields }, "restore test ended");
@@ -134,14 +138,15 @@ export class RestoreTests {
 
   async #testShard(
     test: Test,
-    index: ListedIndex,
+    { index, snapshot, isTip }: TestScope["indices"][number],
     { number, chain }: ListedIndex["shards"][number],
   ): Promise<void> {
-    const { manager, snapshot, status } = test;
+    const { manager, status } = test;
     const source = {
       repository: wireRepository(manager.link.spec),
       manifest_folder: snapshot.folder,
       index_uuid: index.uuid,
+      is_latest: isTip,
     };
     const nodes = (await manager.link.nodes()).sort((a, b) => freeBytesOf(b) - freeBytesOf(a));
     let reason = "";
@@ -152,6 +157,7 @@ export class RestoreTests {
       reason = `${place}: ${failure.slice(0, limits.reasonLengthMax)}`;
       if (isDamaged) {
         manager.chains.noteDamage(orderKey(index.uuid, number), chain);
+        this.#context.wake();
         status.reason ||= reason;
       } else if (failure !== "") continue;
       status.testedShardsCount += 1;
@@ -184,7 +190,7 @@ export class RestoreTests {
     const { link } = test.manager;
     if (!this.#isListed(test)) throw link.error("the snapshot was removed during the test");
     const limitMs = this.#context.state.snapshotPolicies.get(test.policy)?.test?.timeLimitMs;
-    if (this.#context.wallMs() - test.status.startedAtMs > (limitMs ?? Infinity)) {
+    if (this.#context.policyMs() - test.status.startedAtMs > (limitMs ?? Infinity)) {
       throw link.error("the test has exceeded the time limit of its policy");
     }
   }

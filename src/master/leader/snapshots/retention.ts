@@ -5,6 +5,7 @@
  *   displace a success, and do not pile up.
  * - The newest success of each policy stays, and so does each snapshot in `keptIds`.
  * - An extra snapshot does not count, and expires with the restorable scheduled one before it.
+ * - A snapshot is not older than the one before it, whatever the clock was at its start.
  * - No snapshot replaces an archive of a lifecycle policy. So an archive does not count, and
  *   expires only by its age, if a pattern other than `*` matches it.
  */
@@ -12,7 +13,7 @@ import { globOf } from "../../../common/base/glob.js";
 import type { SnapshotSummary } from "../../../common/repository/manifest.js";
 import type { DeletionSchedule } from "../../../common/model/snapshot-policy.js";
 
-type Candidate = Pick<
+export type Candidate = Pick<
   SnapshotSummary,
   "id" | "name" | "policy" | "isExtra" | "isArchive" | "result" | "startedAtMs"
 >;
@@ -61,10 +62,15 @@ function beyondLimits(scheduled: readonly Candidate[], rules: RetentionRules): S
   const { countMin, countMax = Infinity, ageMsMax = Infinity, nowMs } = rules;
   const newerCounts = { SUCCESS: 0, PARTIAL: 0, FAILED: 0 };
   const expired = new Set<Candidate>();
-  for (const snapshot of scheduled.toReversed()) {
+  let latestMs = 0;
+  const dated = scheduled.map((snapshot) => {
+    if (snapshot.startedAtMs <= nowMs) latestMs = Math.max(latestMs, snapshot.startedAtMs);
+    return { snapshot, startedAtMs: Math.max(latestMs, snapshot.startedAtMs) };
+  });
+  for (const { snapshot, startedAtMs } of dated.reverse()) {
     const newerCount = newerCounts[snapshot.result];
     const isRequired = newerCount < Math.max(1, countMin);
-    const isTooOld = nowMs - snapshot.startedAtMs > ageMsMax;
+    const isTooOld = nowMs - startedAtMs > ageMsMax;
     if (!isRequired && (newerCount >= countMax || isTooOld)) expired.add(snapshot);
     newerCounts.FAILED += 1;
     if (snapshot.result !== "FAILED") newerCounts.PARTIAL += 1;

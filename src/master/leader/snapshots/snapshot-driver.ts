@@ -29,6 +29,8 @@ import type {
   SnapshotHealth,
   SnapshotList,
   Verification,
+  RecordHistory,
+  Verified,
 } from "./leader-snapshots.js";
 import { defaultTuning, limits, type SnapshotTuning } from "./limits.js";
 import { type NodeOrders, NodeSync } from "./node-sync.js";
@@ -37,6 +39,8 @@ import type { RepositoryLink } from "./repository-link.js";
 import { RepositoryManager } from "./repository-manager.js";
 import { RestoreTests } from "./restore-tests.js";
 import { verifyRepository } from "./verification.js";
+import type { StateDelta } from "../../state/changes.js";
+import { isUploading } from "./records/metadata-tracker.js";
 
 export class SnapshotDriver implements LeaderSnapshots {
   readonly archives: Archives;
@@ -72,12 +76,14 @@ export class SnapshotDriver implements LeaderSnapshots {
   }
 
   /** Must be called after each change of the state. */
-  noteState(): void {
+  noteState(delta?: StateDelta): void {
     const { repositories, snapshotPolicies } = this.#context.state;
     this.#isActive ||= repositories.size + snapshotPolicies.size > 0;
     if (!this.#isActive) return;
     this.#hasChanges = true;
     this.#updateManagers();
+    if (delta !== undefined)
+      for (const { recorder } of this.#managers.values()) recorder.note(delta);
     for (const name of this.#policies.keys()) {
       if (!snapshotPolicies.has(name)) this.#policies.delete(name);
     }
@@ -105,11 +111,11 @@ export class SnapshotDriver implements LeaderSnapshots {
     this.#context.resumeWaits();
   }
 
-  async verify(spec: RepositorySpec, options: Verification): Promise<readonly string[]> {
-    const nodeIds = await verifyRepository(this.#context, spec, options);
+  async verify(spec: RepositorySpec, options: Verification): Promise<Verified> {
+    const verified = await verifyRepository(this.#context, spec, options);
     // A registration can have created the folder again, so the cache may be outdated.
     this.#managers.get(spec.name)?.catalog.keepFresh(0);
-    return nodeIds;
+    return verified;
   }
 
   async refresh(repository: string, scope: "own" | "all"): Promise<void> {
@@ -152,6 +158,14 @@ export class SnapshotDriver implements LeaderSnapshots {
     }
   }
 
+  async flushRecords(repository: string): Promise<boolean> {
+    return await this.#manager(repository).recorder.flush();
+  }
+
+  async listRecords(repository: string, clusterUuid: string): Promise<RecordHistory> {
+    return await this.#manager(repository).listRecords(clusterUuid);
+  }
+
   async cleanUp(repository: string): Promise<number> {
     return await this.#manager(repository).cleanUp();
   }
@@ -177,6 +191,8 @@ export class SnapshotDriver implements LeaderSnapshots {
   health(): SnapshotHealth {
     const isWarm = this.#context.monotonicMs() >= this.#warmAtMs;
     return {
+      wallMs: this.#context.wallMs(),
+      policyMs: this.#context.policyMs(),
       repositories: [...this.#managers.values()].map((manager) => manager.health()),
       policies: [...this.#policies.values()].map((runner) =>
         runner.health(isWarm, this.#managers.get(runner.policy.repository)),
@@ -216,10 +232,11 @@ export class SnapshotDriver implements LeaderSnapshots {
     const runners = [...this.#policies.values()];
     let isComplete = true;
     for (const manager of this.#managers.values()) {
-      const own = runners.filter(({ policy }) => policy.repository === manager.name);
-      const followed = own.flatMap((runner) => runner.followed);
-      manager.step(followed);
-      isComplete &&= manager.knowsOrders(followed);
+      const uploads = runners
+        .filter(({ policy }) => policy.repository === manager.name && isUploading(policy))
+        .map(({ policy, followed }) => ({ policy: policy.name, indices: followed }));
+      manager.step(uploads);
+      isComplete &&= manager.knowsOrders(uploads);
     }
     for (const runner of runners) runner.step(this.#managers.get(runner.policy.repository));
     const orders = [...this.#managers.values()].flatMap(({ chains }) => [

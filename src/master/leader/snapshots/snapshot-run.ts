@@ -13,13 +13,15 @@ import type { Context } from "./context.js";
 import type { ShardProgress } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
 import { liveIndex, orderKey, primaryNodeOf } from "./orders.js";
-import type { IndexTip } from "./stored-snapshots.js";
+import type { Catalog } from "./catalog.js";
 
 interface ShardRun {
   readonly key: string;
   readonly number: number;
   /** The chain that the primary may continue, or empty. */
   readonly offered: string;
+  /** The last chain of the shard, even if it is damaged. The time is from the start of the run. */
+  readonly previous: { readonly chain: string; readonly completeMs: number };
   nodeId: string;
   progressAtMs: number;
   report?: ChainReport__Output;
@@ -30,6 +32,7 @@ interface ShardRun {
 
 export class SnapshotRun {
   readonly job: SnapshotCreation;
+  readonly firstUuids: ReadonlySet<string>;
   /** Monotonic time of the last progress of any shard. */
   progressAtMs: number;
   readonly #context: Context;
@@ -45,10 +48,11 @@ export class SnapshotRun {
     context: Context,
     job: SnapshotCreation,
     chains: ChainTracker,
-    tips: ReadonlyMap<string, IndexTip>,
+    { tips, firstUuids }: Pick<Catalog, "tips"> & Pick<SnapshotRun, "firstUuids">,
   ) {
     this.#context = context;
     this.job = job;
+    this.firstUuids = firstUuids;
     this.#chains = chains;
     this.progressAtMs = context.monotonicMs();
     const indices = new Set(job.indices.flatMap((ref) => liveIndex(context.state, ref) ?? []));
@@ -58,7 +62,15 @@ export class SnapshotRun {
         const key = orderKey(index.uuid, number);
         const chain = tips.get(index.uuid)?.index.shards[number]?.chain ?? "";
         const offered = chains.isDamaged(key, chain) ? "" : chain;
-        const shard = { key, number, offered, nodeId: "", progressAtMs: this.progressAtMs };
+        const previous = { chain, completeMs: chains.statusOf(key, chain)?.completeMs ?? 0 };
+        const shard = {
+          key,
+          number,
+          offered,
+          previous,
+          nodeId: "",
+          progressAtMs: this.progressAtMs,
+        };
         this.#shards.set(key, shard);
         return shard;
       }),
@@ -76,7 +88,7 @@ export class SnapshotRun {
     const shard = this.#shards.get(orderKey(report.index_uuid, report.shard_id));
     if (shard === undefined || !isOpen(shard) || report.snapshot_id !== this.job.id) return;
     const nowMs = this.#context.monotonicMs();
-    shard.stored = storedShardOf(report);
+    shard.stored = storedShardOf(report, this.firstUuids.has(report.index_uuid));
     const hasUploaded = report.uploaded_bytes > (shard.report?.uploaded_bytes ?? 0);
     const isQueued = report.is_queued && report.problem === "" && !this.#stalledNodes.has(nodeId);
     if (hasUploaded || isQueued) shard.progressAtMs = nowMs;
@@ -103,6 +115,25 @@ export class SnapshotRun {
     return hasFailed || !this.#indices.some(({ shards }) => shards.some(isOpen));
   }
 
+  /** The number of indices that have all their marks. */
+  get finishedCount(): number {
+    return this.#indices.filter(({ shards }) => shards.every(isStored)).length;
+  }
+
+  /** True if no primary works on a mark. */
+  get isIdle(): boolean {
+    return this.#indices.every(({ shards }) =>
+      shards.every((one) => !isOpen(one) || one.nodeId === ""),
+    );
+  }
+
+  /** Leaves out the indices that lack a mark, and ends their orders. */
+  dropUnfinished(): void {
+    const unfinished = this.#indices.filter(({ shards }) => !shards.every(isStored));
+    for (const { key } of unfinished.flatMap(({ shards }) => shards)) this.#shards.delete(key);
+    this.#indices = this.#indices.filter(({ shards }) => shards.every(isStored));
+  }
+
   /** Describes the first failed shard. Empty if there is none. */
   reason(): string {
     for (const { index, shards } of this.#indices) {
@@ -117,10 +148,14 @@ export class SnapshotRun {
     return this.#indices.map(({ index }) => index);
   }
 
-  /** Returns the indices in which a new chain replaces one that a primary still follows. */
-  replacingIndices(): IndexRecord[] {
+  /** Returns the indices in which a new chain replaces one whose moments a policy may have promised. */
+  replacingIndices(hasPolicy: boolean): IndexRecord[] {
+    const isFollowed = ({ key }: ShardRun): boolean =>
+      this.#chains.orders.get(key)?.order.follows === true;
     const isReplacing = (shard: ShardRun): boolean =>
-      isReplaced(shard) && this.#chains.orders.get(shard.key)?.order.follows === true;
+      isReplaced(shard) &&
+      shard.offered !== "" &&
+      (isFollowed(shard) || (hasPolicy && !this.job.isArchive));
     return this.#indices.filter(({ shards }) => shards.some(isReplacing)).map(({ index }) => index);
   }
 
@@ -130,9 +165,9 @@ export class SnapshotRun {
       uuid,
       version,
       shards: shards.flatMap((shard) => {
-        const { stored, key, offered: chain } = shard;
+        const { stored, key, previous } = shard;
         if (stored === undefined || !isReplaced(shard)) return stored ?? [];
-        const completeMs = this.#chains.statusOf(key, chain)?.completeMs ?? 0;
+        const { chain, completeMs } = this.#chains.statusOf(key, previous.chain) ?? previous;
         return { ...stored, replaced: { chain, completeMs } };
       }),
       failures: shards
@@ -157,7 +192,8 @@ export class SnapshotRun {
       return `node [${node.nodeId}] cannot take snapshots; upgrade it, or exclude the index`;
     }
     const primary = primaryOf(record);
-    const wasUnassigned = primary?.state === "UNASSIGNED" && primary.sinceMs <= this.job.sinceMs;
+    const startMs = this.job.sinceMs + this.#context.clusterMs() - this.#context.policyMs();
+    const wasUnassigned = primary?.state === "UNASSIGNED" && primary.sinceMs <= startMs;
     const waitedMs = this.#context.monotonicMs() - shard.progressAtMs;
     if (!wasUnassigned || waitedMs < limits.unassignedWaitMs) return undefined;
     return "the primary is unassigned; quidditch-admin shard explain shows the reason";
@@ -169,7 +205,7 @@ export class SnapshotRun {
     const { timeLimitMs = Infinity } = context.state.snapshotPolicies.get(policy)?.creation ?? {};
     const problem = report?.problem.slice(0, limits.reasonLengthMax) ?? "";
     const cause = problem === "" ? "" : `: ${problem}`;
-    if (context.wallMs() - sinceMs > timeLimitMs) {
+    if (context.policyMs() - sinceMs > timeLimitMs) {
       return `the snapshot has exceeded the time limit of its policy${cause}`;
     }
     const { stallMs } = context.tuning;
@@ -184,11 +220,15 @@ function isOpen({ stored, failure }: ShardRun): boolean {
   return stored === undefined && failure === undefined;
 }
 
-function isReplaced({ stored, offered }: ShardRun): boolean {
-  return stored !== undefined && offered !== "" && stored.chain !== offered;
+function isStored({ stored }: ShardRun): boolean {
+  return stored !== undefined;
 }
 
-function storedShardOf(report: ChainReport__Output): StoredShard | undefined {
+function isReplaced({ stored, previous: { chain } }: ShardRun): boolean {
+  return stored !== undefined && chain !== "" && stored.chain !== chain;
+}
+
+function storedShardOf(report: ChainReport__Output, isFirst: boolean): StoredShard | undefined {
   const { result } = report;
   if (result === undefined || result === null) return undefined;
   const { position, sequence, log_bytes: bytes, run_id: runId } = result;
@@ -202,6 +242,7 @@ function storedShardOf(report: ChainReport__Output): StoredShard | undefined {
     totalObjectsCount: result.total_objects_count,
     addedBytes: report.uploaded_bytes,
     addedObjectsCount: report.uploaded_objects_count,
+    ...(isFirst && result.has_whole_log === true && { hasWholeLog: true }),
   };
 }
 

@@ -6,7 +6,7 @@
  *   that finished the snapshot wrote it. A lower one can have arrived after a sweep of its chains.
  */
 import { compareStrings } from "../../../common/base/sorted.js";
-import type { SnapshotKey } from "../../../common/repository/keys.js";
+import { type SnapshotKey, parseSnapshotKey } from "../../../common/repository/keys.js";
 import type { ListedIndex, ListedSnapshot, UnreadableSnapshot } from "./leader-snapshots.js";
 
 export interface UnreadableManifest extends UnreadableSnapshot {
@@ -56,6 +56,24 @@ export function visibleManifest(snapshot: StoredSnapshot): CachedManifest | unde
 /** Orders the snapshots of one cluster, the oldest first. */
 export function compareSnapshots(a: ListedSnapshot, b: ListedSnapshot): number {
   return a.number - b.number || a.startedAtMs - b.startedAtMs || compareStrings(a.id, b.id);
+}
+
+/** The ID shows the kind of a snapshot that has no readable manifest. */
+export const anchorIdPrefix = "anchor-of-log-";
+
+export function isAnchor({ id }: { readonly id: string }): boolean {
+  return id.startsWith(anchorIdPrefix);
+}
+
+/** True for a usable snapshot that a policy has taken of all its indices. */
+export function isScheduled({ policy, isExtra, result }: ListedSnapshot): boolean {
+  return policy !== "" && !isExtra && result !== "FAILED";
+}
+
+/** Returns the version of the cluster state from which the snapshot has its metadata. */
+export function versionOf({ folder }: ListedSnapshot): number {
+  const key = parseSnapshotKey(folder);
+  return key?.kind === "manifest" ? key.rank.version : 0;
 }
 
 export function restorableIndices({ result, indices }: ListedSnapshot): readonly ListedIndex[] {

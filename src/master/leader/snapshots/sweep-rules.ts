@@ -7,9 +7,10 @@
  *   can still arrive, the listing shows its folder, which stops the sweep.
  * - A marker is deleted only after a listing without any other object of its snapshot. So a
  *   manifest that is half deleted never becomes visible.
+ * - Records are visible only while their snapshot is listed, and they need no other folder.
  *
- * The caller guarantees that no snapshot ran and no marker was pending during the listing, and that
- * a quorum confirmed the leader after it.
+ * The caller guarantees that no snapshot or anchor ran and no marker was pending during the
+ * listing, and that a quorum confirmed the leader after it.
  */
 import { chainFolder, founderOf, markerKey } from "../../../common/repository/keys.js";
 import {
@@ -19,6 +20,7 @@ import {
   visibleManifest,
 } from "./stored-snapshots.js";
 import type { DeletionHold } from "../../state/settings/held-deletions.js";
+import { snapshotOfRecords } from "../../../common/repository/records.js";
 
 export interface SweepTimes {
   /** The time before the listing. */
@@ -33,6 +35,8 @@ export interface SweepInput extends SweepTimes {
   readonly clusterUuid: string;
   readonly snapshots: readonly StoredSnapshot[];
   readonly chainFolders: readonly string[];
+  /** One for each snapshot that has records. */
+  readonly recordFolders: readonly string[];
   /** The snapshots from which this cluster restores. A late marker can hit one. */
   readonly restoringIds: ReadonlySet<string>;
 }
@@ -40,6 +44,7 @@ export interface SweepInput extends SweepTimes {
 export interface SweepPlan {
   readonly manifestFolders: readonly string[];
   readonly chainFolders: readonly string[];
+  readonly recordFolders: readonly string[];
   readonly markerKeys: readonly string[];
 }
 
@@ -51,16 +56,17 @@ export function sweepBlockers(snapshots: readonly StoredSnapshot[]): UnreadableM
 }
 
 export function planSweep(input: SweepInput): SweepPlan {
-  const { snapshots, chainFolders, clusterUuid } = input;
+  const { snapshots, chainFolders, recordFolders, clusterUuid } = input;
   if (sweepBlockers(snapshots).length > 0) {
-    return { manifestFolders: [], chainFolders: [], markerKeys: [] };
+    return { manifestFolders: [], chainFolders: [], recordFolders: [], markerKeys: [] };
   }
   const isExpired = (snapshot: StoredSnapshot): boolean =>
     expiryMs(snapshot, input) <= input.nowMs && !input.restoringIds.has(snapshot.id);
   const kept = snapshots.filter((snapshot) => !isExpired(snapshot));
   const needed = chainFoldersOf(clusterUuid, kept);
   const endedIds = new Set<string | undefined>(snapshots.map(({ id }) => id));
-  const founderIds = new Set(chainFolders.map(founderOf));
+  const founderIds = founderIdsOf(input);
+  const expiredIds = new Set(snapshots.filter(isExpired).map(({ id }) => id));
   return {
     manifestFolders: snapshots
       .filter(isExpired)
@@ -68,6 +74,7 @@ export function planSweep(input: SweepInput): SweepPlan {
     chainFolders: chainFolders
       .filter((folder) => !needed.has(folder))
       .filter((folder) => endedIds.has(founderOf(folder))),
+    recordFolders: recordFolders.filter((folder) => expiredIds.has(snapshotOfRecords(folder))),
     markerKeys: snapshots
       .filter(({ manifests }) => manifests.length === 0)
       .filter(({ id }) => !founderIds.has(id))
@@ -88,11 +95,18 @@ export function hasNewGarbage(
 }
 
 /** Returns the snapshots that have objects but no head and no marker, as after restored masters. */
-export function interruptedIds({ snapshots, chainFolders }: SweepInput): string[] {
+export function interruptedIds(input: SweepInput): string[] {
+  const { snapshots } = input;
   const storedIds = new Set(snapshots.map(({ id }) => id));
-  const founderIds = new Set(chainFolders.flatMap((folder) => founderOf(folder) ?? []));
+  const founderIds = founderIdsOf(input);
   const headless = sweepBlockers(snapshots).filter(({ hasHead }) => !hasHead);
   return [...headless.map(({ id }) => id), ...[...founderIds].filter((id) => !storedIds.has(id))];
+}
+
+/** Returns the snapshots whose IDs are in the names of chains or records. */
+function founderIdsOf({ chainFolders, recordFolders }: SweepInput): Set<string> {
+  const ofChains = chainFolders.flatMap((folder) => founderOf(folder) ?? []);
+  return new Set([...ofChains, ...recordFolders.map(snapshotOfRecords)]);
 }
 
 /** The oldest marker counts, so that no expiry is reverted. Infinity without a marker. */

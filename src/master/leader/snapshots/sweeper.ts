@@ -1,6 +1,6 @@
 /** Runs the sweeps of one repository, under the conditions that sweep-rules.ts requires. */
 import { MasterError } from "../../../common/base/errors.js";
-import { chainsFolder } from "../../../common/repository/keys.js";
+import { chainsFolder, probesFolder } from "../../../common/repository/keys.js";
 import { jobsOf } from "../../state/snapshots/repository-use.js";
 import { BackgroundTask } from "./background-task.js";
 import type { ClusterCatalog } from "./cluster-catalog.js";
@@ -16,6 +16,9 @@ import {
   type SweepTimes,
 } from "./sweep-rules.js";
 import { deletionHold } from "../../state/settings/held-deletions.js";
+import { recordsFolder } from "../../../common/repository/records.js";
+import type { RunParts } from "./manifest-writer.js";
+import { isAnchor, type UnreadableManifest } from "./stored-snapshots.js";
 
 export class Sweeper {
   readonly task: BackgroundTask;
@@ -24,19 +27,23 @@ export class Sweeper {
   readonly #catalog: ClusterCatalog;
   /** The snapshots that previous leaders have finished last, and the time to wait for them. */
   readonly #awaited: { readonly ids: readonly string[]; readonly untilMs: number };
+  readonly #hasRunningAnchor: () => boolean;
+  /** A bucket with versions still lists a folder that has only delete markers. */
+  readonly #emptyFolders = new Set<string>();
   #listingsCount = 0;
   #sweptAtMs = 0;
   /** Time of the next routine sweep, which removes unfinished bases and old markers. */
   #routineAtMs: number;
 
-  constructor(context: Context, link: RepositoryLink, catalog: ClusterCatalog) {
+  constructor({ context, link, catalog }: RunParts, hasRunningAnchor: () => boolean) {
     this.#context = context;
     this.#link = link;
-    this.#catalog = catalog;
+    this.#catalog = catalog.own;
+    this.#hasRunningAnchor = hasRunningAnchor;
     this.task = new BackgroundTask(context, `sweep ${link.spec.name}`);
     const untilMs = context.monotonicMs() + limits.staleListingMs;
     this.#awaited = { ids: this.#finishedIds(), untilMs };
-    this.#routineAtMs = context.wallMs() + context.tuning.sweepIntervalMs;
+    this.#routineAtMs = context.clusterMs() + context.tuning.sweepIntervalMs;
   }
 
   /** No snapshot may begin while this is true. */
@@ -49,18 +56,27 @@ export class Sweeper {
     if (stored === undefined || !this.#isQuiet()) return;
     const times = this.#times();
     const isDue = times.nowMs >= this.#routineAtMs || hasNewGarbage(stored, times, this.#sweptAtMs);
-    if (isDue && sweepBlockers(stored).length === 0) {
-      this.task.request(async () => this.#sweep(await this.#list()));
+    const isOver = (one: UnreadableManifest): boolean => !one.hasHead && this.#isOverAnchor(one.id);
+    if (isDue && sweepBlockers(stored).every(isOver)) {
+      this.task.request(() => this.#markAndSweep((id) => this.#isOverAnchor(id)));
     } else this.task.forgetFailures();
   }
 
   /** Deletes interrupted snapshots, and sweeps. Returns the number of deleted objects. */
   async cleanUp(): Promise<number> {
     await this.#context.until(() => this.#isQuiet(), limits.readyWaitMs);
-    const input = await this.#list();
     // A finished snapshot without a head is damaged. The operator may be able to repair it.
-    const finishedIds = this.#finishedIds();
-    const ids = interruptedIds(input).filter((id) => !finishedIds.includes(id));
+    return await this.#markAndSweep((id) => !this.#finishedIds().includes(id));
+  }
+
+  /** No anchor runs during a listing, and that of a former leader is listed after this time. */
+  #isOverAnchor(id: string): boolean {
+    return isAnchor({ id }) && this.#context.monotonicMs() >= this.#awaited.untilMs;
+  }
+
+  async #markAndSweep(mayDelete: (interruptedId: string) => boolean): Promise<number> {
+    const input = await this.#list();
+    const ids = interruptedIds(input).filter(mayDelete);
     await this.#catalog.writeMarkers(ids);
     return await this.#sweep(ids.length === 0 ? input : await this.#list());
   }
@@ -71,18 +87,25 @@ export class Sweeper {
     const { clusterUuid } = this.#catalog;
     this.#listingsCount += 1;
     try {
-      const chainFolders = await this.#link.list(chainsFolder(clusterUuid), "shallow");
+      const chainFolders = await this.#foldersIn(chainsFolder(clusterUuid));
+      const hasRecords = this.#link.spec.id !== undefined;
+      const recordFolders = hasRecords ? await this.#foldersIn(recordsFolder(clusterUuid)) : [];
       await this.#catalog.refresh();
       const { stored: snapshots = [] } = this.#catalog;
       this.#requireAwaited(snapshots);
       await this.#context.confirmLeadership();
       this.#requireQuiet();
       const restoringIds = this.#context.restoringIds();
-      return { ...times, clusterUuid, chainFolders, snapshots, restoringIds };
+      return { ...times, clusterUuid, chainFolders, recordFolders, snapshots, restoringIds };
     } finally {
       this.#listingsCount -= 1;
       this.#context.wake();
     }
+  }
+
+  async #foldersIn(parent: string): Promise<string[]> {
+    const folders = await this.#link.list(parent, "shallow");
+    return folders.filter((folder) => !this.#emptyFolders.has(folder));
   }
 
   async #sweep(input: SweepInput): Promise<number> {
@@ -93,12 +116,17 @@ export class Sweeper {
           "repair that object, or delete the snapshot",
       );
     }
-    const { manifestFolders, chainFolders, markerKeys } = planSweep(input);
+    const { manifestFolders, chainFolders, recordFolders, markerKeys } = planSweep(input);
+    // A failed request of a probe can have left an object.
+    const probes = await this.#foldersIn(probesFolder(input.clusterUuid));
+    const endedProbes = probes.filter((folder) => !this.#context.probeFolders.has(folder));
     let objectsCount = 0;
-    for (const names of [manifestFolders, chainFolders, markerKeys]) {
+    for (const names of [manifestFolders, chainFolders, recordFolders, endedProbes, markerKeys]) {
       await inParallel(names, async (name) => {
         const count = await this.#link.delete(name);
         objectsCount += count;
+        if (count === 0 && names !== manifestFolders && names !== markerKeys)
+          this.#emptyFolders.add(name);
       });
       this.#catalog.forget(names);
     }
@@ -130,7 +158,7 @@ export class Sweeper {
   #times(): SweepTimes {
     const { markerLifeMs } = this.#context.tuning;
     const { keepDeletedMs } = this.#link.spec;
-    const nowMs = this.#context.wallMs();
+    const nowMs = this.#context.clusterMs();
     const hold = deletionHold(this.#context.state.settings, nowMs);
     return { nowMs, keepDeletedMs, markerLifeMs, hold };
   }
@@ -138,7 +166,7 @@ export class Sweeper {
   /** No leader has sent an order for a waiting snapshot. */
   #isQuiet(): boolean {
     const jobs = jobsOf(this.#context.state, this.#link.spec.name);
-    return jobs.every(({ stage }) => stage === "waiting");
+    return jobs.every(({ stage }) => stage === "waiting") && !this.#hasRunningAnchor();
   }
 
   #requireQuiet(): void {

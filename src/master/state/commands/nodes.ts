@@ -149,6 +149,9 @@ export const nodeCommands: CommandTable<
       engineKindProblem(command.engineKind),
     apply: register,
     since: (state, { engineKind, capabilities }) =>
+      (capabilities.includes("repository_format_2")
+        ? upgradeNeeded(state, "repositoryIds", "the capability repository_format_2")
+        : undefined) ??
       (capabilities.includes("snapshots")
         ? upgradeNeeded(state, "snapshots", "the capability snapshots")
         : undefined) ??

@@ -1,20 +1,41 @@
 /** Commands that register and remove repositories. They change no files. */
 import type { Draft } from "../draft.js";
-import { object, string } from "../../../common/model/codec.js";
+import { string, natural, optional } from "../../../common/model/codec.js";
 import { limits } from "../../../common/model/limits.js";
 import type { ClusterState } from "../../../common/model/model.js";
-import type { RepositoryLocation } from "../../../common/model/repository-location.js";
-import { type RepositorySpec, repositorySpecFields } from "../../../common/model/repository.js";
+import {
+  type RepositorySpec,
+  repositorySpecCodec,
+  type Repository,
+} from "../../../common/model/repository.js";
 import { type CommandResult, done, rejected, rejection, type Rejection } from "../outcome.js";
 import { changeBlock } from "../settings/protections.js";
 import { jobsOf, repositoryNotFound, restoreInProgress } from "../snapshots/repository-use.js";
-import { nameProblem, snapshotsGate, storedValueProblem } from "../snapshots/snapshot-values.js";
+import {
+  nameProblem,
+  snapshotsGate,
+  storedValueProblem,
+  keyPartProblem,
+} from "../snapshots/snapshot-values.js";
 import type { CommandTable } from "./definition.js";
 import { dropProofs, repositoriesOf } from "../policies/proofs.js";
+import { introducedBy } from "../versions.js";
+import { naturalProblem } from "../validation.js";
+import { isSamePlace } from "../../../common/model/repository-location.js";
 
 export interface RepositorySet {
   readonly kind: "repository.set";
   readonly repository: RepositorySpec;
+  /** The ID that all nodes have found. If it is omitted, an unchanged location keeps its ID. */
+  readonly id?: string | undefined;
+}
+
+/** Gives a repository its first ID. It does nothing if the repository has changed meanwhile. */
+export interface RepositoryIdentify {
+  readonly kind: "repository.identify";
+  readonly name: string;
+  readonly locationVersion: number;
+  readonly id: string;
 }
 
 export interface RepositoryDelete {
@@ -22,17 +43,34 @@ export interface RepositoryDelete {
   readonly name: string;
 }
 
-const specCodec = object<RepositorySpec>(repositorySpecFields);
+const idsGate = introducedBy("repositoryIds", "the ID of a repository");
 
-export const repositoryCommands: CommandTable<RepositorySet | RepositoryDelete> = {
+export const repositoryCommands: CommandTable<
+  RepositorySet | RepositoryIdentify | RepositoryDelete
+> = {
   "repository.set": {
     block: changeBlock,
-    codec: { repository: specCodec },
-    validate: ({ repository }) =>
+    codec: { repository: repositorySpecCodec, id: optional(string) },
+    validate: ({ repository, id }) =>
       nameProblem("repository", repository.name) ??
-      storedValueProblem("repository", specCodec, repository),
-    apply: (draft, { repository }) => register(draft, repository),
-    since: snapshotsGate,
+      storedValueProblem("repository", repositorySpecCodec, repository) ??
+      (id === undefined ? undefined : keyPartProblem("repository ID", id)),
+    apply: register,
+    since: (state, { id }) => (id === undefined ? snapshotsGate(state) : idsGate(state)),
+  },
+  "repository.identify": {
+    codec: { name: string, locationVersion: natural, id: string },
+    validate: ({ name, locationVersion, id }) =>
+      nameProblem("repository", name) ??
+      naturalProblem("version of the location", locationVersion) ??
+      keyPartProblem("repository ID", id),
+    apply: (draft, { name, locationVersion, id }) => {
+      const known = draft.repository(name);
+      if (known?.locationVersion === locationVersion && known.id === undefined)
+        draft.setRepository(name, { ...known, id });
+      return done();
+    },
+    since: idsGate,
   },
   "repository.delete": {
     block: changeBlock,
@@ -43,20 +81,28 @@ export const repositoryCommands: CommandTable<RepositorySet | RepositoryDelete> 
   },
 };
 
-function register(draft: Draft, spec: RepositorySpec): CommandResult {
+function register(draft: Draft, { repository: spec, id }: RepositorySet): CommandResult {
   const { before } = draft;
   const { name } = spec;
   const known = before.repositories.get(name);
-  if (known !== undefined && specCodec.text(known) === specCodec.text(spec)) return done();
+  if (known !== undefined && isRegistered(known, spec, id)) return done();
   const kept = known && isSamePlace(known.location, spec.location) ? known : undefined;
   const stopsWriting = kept === undefined || spec.isReadOnly;
   const why = registrationConflict(before, spec, { isMoved: known !== kept, stopsWriting });
   if (why !== undefined) return rejected(why);
   if (stopsWriting) dropDeletions(draft, name);
   if (known !== kept) dropProofs(draft, ({ repository }) => repository === name);
-  const { locationVersion = draft.version, endedJobs = [] } = kept ?? {};
-  draft.setRepository(name, { ...spec, locationVersion, endedJobs });
+  const { locationVersion = draft.version, endedJobs = [], id: keptId } = kept ?? {};
+  draft.setRepository(name, { ...spec, locationVersion, ...withId(id ?? keptId), endedJobs });
   return done();
+}
+
+function isRegistered(known: Repository, spec: RepositorySpec, id = known.id): boolean {
+  return id === known.id && repositorySpecCodec.text(known) === repositorySpecCodec.text(spec);
+}
+
+function withId(id: string | undefined): Pick<Repository, "id"> {
+  return id === undefined ? {} : { id };
 }
 
 function registrationConflict(
@@ -127,11 +173,4 @@ function secondWriterConflict(state: ClusterState, spec: RepositorySpec): Reject
     `repository [${other.name}] already writes to the location of [${spec.name}]; ` +
     "choose another location, or set [readonly]";
   return rejection("invalid_argument", text, { repository: spec.name });
-}
-
-function isSamePlace(a: RepositoryLocation, b: RepositoryLocation): boolean {
-  if (a.type === "fs") return b.type === "fs" && a.path === b.path;
-  return (
-    b.type === "s3" && a.client === b.client && a.bucket === b.bucket && a.basePath === b.basePath
-  );
 }

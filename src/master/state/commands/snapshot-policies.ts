@@ -23,16 +23,18 @@ import {
 import { nameProblem, snapshotsGate, storedValueProblem } from "../snapshots/snapshot-values.js";
 import { naturalProblem } from "../validation.js";
 import type { CommandTable } from "./definition.js";
+import { timeOf, type WallTimed, wallTimed } from "../snapshots/wall-times.js";
+import { isEnabled as hasFeature } from "../versions.js";
 
 /** A policy keeps its results, unless it gets another repository. */
-export interface SnapshotPolicySet {
+export interface SnapshotPolicySet extends WallTimed {
   readonly kind: "snapshotPolicy.set";
   readonly policy: PolicySpec;
   /** 0 if the policy must be new. If omitted, the command creates or replaces the policy. */
   readonly expectedVersion?: number;
 }
 
-export interface SnapshotPolicyEnable {
+export interface SnapshotPolicyEnable extends WallTimed {
   readonly kind: "snapshotPolicy.enable";
   readonly name: string;
   readonly isEnabled: boolean;
@@ -45,7 +47,7 @@ export interface SnapshotPolicyDelete {
 }
 
 /** Records a run that adds no job: a finished restore test, or a run that could not begin. */
-export interface SnapshotPolicyRan {
+export interface SnapshotPolicyRan extends WallTimed {
   readonly kind: "snapshotPolicy.ran";
   readonly run: PolicyRun;
   /** Omitted if the run had nothing to do. */
@@ -63,7 +65,7 @@ const resultCodec = object<RunResult>({
 export const snapshotPolicyCommands: CommandTable<
   SnapshotPolicySet | SnapshotPolicyEnable | SnapshotPolicyDelete | SnapshotPolicyRan
 > = {
-  "snapshotPolicy.set": {
+  "snapshotPolicy.set": wallTimed<SnapshotPolicySet>({
     block: changeBlock,
     codec: { policy: policySpecCodec, expectedVersion: optional(natural) },
     validate: ({ policy, expectedVersion = 0 }) =>
@@ -73,21 +75,21 @@ export const snapshotPolicyCommands: CommandTable<
       naturalProblem("expected version", expectedVersion),
     apply: (draft, command) => {
       const why = policyConflict(draft.before, command);
-      return why === undefined ? store(draft, command.policy) : rejected(why);
+      return why === undefined ? store(draft, command.policy, command) : rejected(why);
     },
-    since: snapshotsGate,
-  },
+  }),
   // Policies also run in a blocked cluster, so an operator must be able to stop them there.
-  "snapshotPolicy.enable": {
+  "snapshotPolicy.enable": wallTimed<SnapshotPolicyEnable>({
     codec: { name: string, isEnabled: boolean },
     validate: ({ name }) => nameProblem("policy", name),
-    apply: (draft, { name, isEnabled }) => {
+    apply: (draft, command) => {
+      const { name, isEnabled } = command;
       const policy = draft.snapshotPolicy(name);
       if (policy === undefined) return rejected(policyNotFound(name));
-      return policy.isEnabled === isEnabled ? done() : store(draft, { ...policy, isEnabled });
+      if (policy.isEnabled === isEnabled) return done();
+      return store(draft, { ...policy, isEnabled }, command);
     },
-    since: snapshotsGate,
-  },
+  }),
   "snapshotPolicy.delete": {
     block: changeBlock,
     codec: { name: string },
@@ -99,20 +101,20 @@ export const snapshotPolicyCommands: CommandTable<
     },
     since: snapshotsGate,
   },
-  "snapshotPolicy.ran": {
+  "snapshotPolicy.ran": wallTimed<SnapshotPolicyRan>({
     codec: { run: policyRunCodec, result: optional(resultCodec) },
     validate: ({ run, result }) =>
       runProblem(run) ??
       (result && storedValueProblem("result", resultCodec, { ...result, detail: "" })),
-    apply: (draft, { run, result }) => {
+    apply: (draft, command) => {
+      const { run, result } = command;
       const why = runConflict(draft, run);
       if (why !== undefined) return rejected(why);
-      recordRun(draft, run);
-      if (result !== undefined) recordResult(draft, run, result);
+      recordRun(draft, run, timeOf(draft, command));
+      if (result !== undefined) recordResult(draft, run, result, timeOf(draft, command));
       return done();
     },
-    since: snapshotsGate,
-  },
+  }),
 };
 
 function policyConflict(
@@ -137,15 +139,20 @@ function policyConflict(
 const neverRun: TaskStatus = { runsCount: 0, lastRunAtMs: 0, failuresCount: 0 };
 const noRuns = { creation: neverRun, extra: neverRun, deletion: neverRun, test: neverRun };
 
-function store(draft: Draft, spec: PolicySpec): CommandResult {
-  const { nowMs } = draft.context;
+function store(draft: Draft, spec: PolicySpec, command: WallTimed): CommandResult {
+  const nowMs = timeOf(draft, command);
   const known = draft.snapshotPolicy(spec.name);
   const kept = known?.repository === spec.repository ? known : undefined;
   const enabledAtMs = kept?.isEnabled === true ? kept.enabledAtMs : nowMs;
+  // Tools such as Terraform repeat a policy. A new time would restart its schedules.
+  const isRepeated =
+    hasFeature(draft.before, "repeatedPolicies") &&
+    kept !== undefined &&
+    policySpecCodec.text(kept) === policySpecCodec.text(spec);
   draft.setSnapshotPolicy(spec.name, {
     ...spec,
     version: draft.version,
-    updatedAtMs: nowMs,
+    updatedAtMs: isRepeated ? kept.updatedAtMs : nowMs,
     enabledAtMs: spec.isEnabled ? enabledAtMs : 0,
     tasks: kept?.tasks ?? noRuns,
   });

@@ -52,9 +52,10 @@ import {
 import { batchProblem, indexTargetProblem, naturalProblem } from "../validation.js";
 import type { CommandTable } from "./definition.js";
 import { dropProofs } from "../policies/proofs.js";
+import { timeOf, type WallTimed, wallTimed } from "../snapshots/wall-times.js";
 
 /** Adds a waiting job. Its ID is the UUID of the entry, which the result has as `indexUuid`. */
-export interface SnapshotCreate {
+export interface SnapshotCreate extends WallTimed {
   readonly kind: "snapshot.create";
   readonly snapshot: SnapshotSpec;
   readonly checkedVersion: number;
@@ -63,14 +64,14 @@ export interface SnapshotCreate {
 }
 
 /** Rejected while another snapshot runs in the repository. */
-export interface SnapshotStart {
+export interface SnapshotStart extends WallTimed {
   readonly kind: "snapshot.start";
   readonly epoch: number;
   readonly id: string;
 }
 
 /** Removes a waiting or running job, and records the result in its policy. */
-export interface SnapshotFinish {
+export interface SnapshotFinish extends WallTimed {
   readonly kind: "snapshot.finish";
   readonly epoch: number;
   readonly id: string;
@@ -79,7 +80,7 @@ export interface SnapshotFinish {
 }
 
 /** Deletes finished snapshots and cancels others: either all of the list, or none. */
-export interface SnapshotDelete {
+export interface SnapshotDelete extends WallTimed {
   readonly kind: "snapshot.delete";
   readonly repository: string;
   readonly snapshots: readonly { readonly id: string; readonly name: string }[];
@@ -99,7 +100,7 @@ export interface SnapshotDeleted {
 export const snapshotCommands: CommandTable<
   SnapshotCreate | SnapshotStart | SnapshotFinish | SnapshotDelete | SnapshotDeleted
 > = {
-  "snapshot.create": {
+  "snapshot.create": wallTimed<SnapshotCreate>({
     codec: {
       snapshot: object<SnapshotSpec>(snapshotSpecFields),
       checkedVersion: natural,
@@ -115,21 +116,18 @@ export const snapshotCommands: CommandTable<
       naturalProblem("checked version", checkedVersion) ??
       runProblem(run),
     apply: createSnapshot,
-    since: snapshotsGate,
-  },
-  "snapshot.start": {
+  }),
+  "snapshot.start": wallTimed<SnapshotStart>({
     codec: { epoch: natural, id: string },
     validate: ({ epoch, id }) => naturalProblem("epoch", epoch) ?? snapshotIdProblem(id),
     apply: inEpoch(start),
-    since: snapshotsGate,
-  },
-  "snapshot.finish": {
+  }),
+  "snapshot.finish": wallTimed<SnapshotFinish>({
     codec: { epoch: natural, id: string, outcome: snapshotOutcomeCodec, detail: string },
     validate: ({ epoch, id }) => naturalProblem("epoch", epoch) ?? snapshotIdProblem(id),
     apply: inEpoch(finish),
-    since: snapshotsGate,
-  },
-  "snapshot.delete": {
+  }),
+  "snapshot.delete": wallTimed<SnapshotDelete>({
     codec: {
       repository: string,
       snapshots: list(object({ id: string, name: string })),
@@ -145,8 +143,7 @@ export const snapshotCommands: CommandTable<
       naturalProblem("checked version", checkedVersion) ??
       runProblem(run),
     apply: beginDeletion,
-    since: snapshotsGate,
-  },
+  }),
   "snapshot.deleted": {
     codec: { epoch: natural, ids: list(string) },
     validate: ({ epoch, ids }) =>
@@ -188,7 +185,8 @@ export function createSnapshot(
   const { snapshot, run } = command;
   const why = runConflict(draft, run) ?? creationConflict(draft.before, command);
   if (why !== undefined) return rejected(why);
-  const { uuid: id, nowMs } = draft.context;
+  const id = draft.context.uuid;
+  const nowMs = timeOf(draft, command);
   draft.setSnapshotJob(id, {
     ...snapshot,
     ...mark,
@@ -199,7 +197,7 @@ export function createSnapshot(
     ...(run && { policy: run.policy }),
     ...(run?.task === "extra" && { isExtra: true }),
   });
-  if (run !== undefined) recordRun(draft, run);
+  if (run !== undefined) recordRun(draft, run, nowMs);
   return done(id);
 }
 
@@ -229,7 +227,8 @@ function findCreation(state: ClusterState, id: string): SnapshotCreation | Rejec
   return rejection("snapshot_not_found", `snapshot ${id} has already ended, or was cancelled`);
 }
 
-function start(draft: Draft, { id }: SnapshotStart): CommandResult {
+function start(draft: Draft, command: SnapshotStart): CommandResult {
+  const { id } = command;
   const job = findCreation(draft.before, id);
   if (isRejection(job)) return rejected(job);
   if (job.stage === "running") return done();
@@ -239,16 +238,17 @@ function start(draft: Draft, { id }: SnapshotStart): CommandResult {
     const text = `snapshot [${repository}:${running.name}] is running; wait until it has ended`;
     return rejected(rejection("snapshot_in_use", text, { repository, snapshot: running.name }));
   }
-  const { version, context } = draft;
-  draft.setSnapshotJob(id, { ...job, stage: "running", version, sinceMs: context.nowMs });
+  const { version } = draft;
+  draft.setSnapshotJob(id, { ...job, stage: "running", version, sinceMs: timeOf(draft, command) });
   return done();
 }
 
-function finish(draft: Draft, { id, outcome, detail }: SnapshotFinish): CommandResult {
+function finish(draft: Draft, command: SnapshotFinish): CommandResult {
+  const { id, outcome, detail } = command;
   const job = findCreation(draft.before, id);
   if (isRejection(job)) return rejected(job);
   endJob(draft, job, { outcome, detail: detail.slice(0, limits.moveReasonLengthMax) });
-  recordInPolicy(draft, job, { isSuccess: outcome === "success", detail });
+  recordInPolicy(draft, job, { isSuccess: outcome === "success", detail }, timeOf(draft, command));
   return done();
 }
 
@@ -256,11 +256,12 @@ function recordInPolicy(
   draft: Draft,
   { id, name, repository, sinceMs, policy, isExtra }: SnapshotCreation,
   result: { readonly isSuccess: boolean; readonly detail: string },
+  nowMs: number,
 ): void {
   if (policy === undefined || draft.snapshotPolicy(policy)?.repository !== repository) return;
   const task = isExtra ? "extra" : "creation";
   const subject = { startedAtMs: sinceMs, snapshotId: id, snapshotName: name };
-  recordResult(draft, { policy, task }, { ...subject, ...result });
+  recordResult(draft, { policy, task }, { ...subject, ...result }, nowMs);
 }
 
 function endJob(draft: Draft, job: SnapshotJob, end: Pick<EndedJob, "outcome" | "detail">): void {
@@ -276,24 +277,32 @@ function beginDeletion(draft: Draft, command: SnapshotDelete): CommandResult {
   const why = runConflict(draft, run) ?? deletionConflict(draft.before, command);
   if (why !== undefined) return rejected(why);
   const { version } = draft;
-  const sinceMs = draft.context.nowMs;
+  const sinceMs = timeOf(draft, command);
   const names = new Map(snapshots.map(({ id, name }) => [id, name]));
   for (const [id, name] of names) {
     const job = draft.before.snapshotJobs.get(id);
     if (job?.stage === "deleting") continue;
-    if (job) recordInPolicy(draft, job, { isSuccess: false, detail: "the snapshot was cancelled" });
+    if (job)
+      recordInPolicy(
+        draft,
+        job,
+        { isSuccess: false, detail: "the snapshot was cancelled" },
+        sinceMs,
+      );
     draft.setSnapshotJob(id, { stage: "deleting", id, repository, name, version, sinceMs });
   }
   dropProofs(draft, ({ id }) => names.has(id));
   if (run === undefined) return done();
-  recordRun(draft, run);
-  recordResult(draft, run, {
+  const detail = `deleted ${counted(names.size, "snapshot")}`;
+  const result = {
     isSuccess: true,
     startedAtMs: sinceMs,
     snapshotId: "",
     snapshotName: "",
-    detail: `deleted ${counted(names.size, "snapshot")}`,
-  });
+    detail,
+  };
+  recordRun(draft, run, sinceMs);
+  recordResult(draft, run, result, sinceMs);
   return done();
 }
 

@@ -44,10 +44,12 @@ import {
   indexFields,
   indexSettings,
   type OwnedSetting,
+  clusterSettings,
 } from "../../../common/model/settings-table.js";
 import { isTransientMark } from "./transient-settings.js";
 import { isEnabled, upgradeNeeded, type Feature } from "../versions.js";
 import { supportOf, ignoredSettingWarning } from "../opensearch/node-support.js";
+import { ambiguousUnitProblem, isNewlyAmbiguous } from "./ambiguous-times.js";
 
 type Changes = Readonly<Record<string, string | null>>;
 type Stored = Readonly<Record<string, string>>;
@@ -229,6 +231,9 @@ export function checkClusterSettings(
 ): { readonly changes: Changes; readonly warnings: readonly string[] } {
   const { featureVersion, settings: stored } = state;
   const checked = checkAll(changes, { scope: "cluster", stored, featureVersion });
+  const { key: keepKey } = clusterSettings.keepDeleted;
+  if (isNewlyAmbiguous(changes[keepKey], stored[keepKey]))
+    throw settingError(`setting [${keepKey}] ${ambiguousUnitProblem}`, keepKey);
   return {
     changes: Object.fromEntries(checked.map(({ key, value }) => [key, value])),
     warnings: checked.flatMap(warningsOf),

@@ -62,10 +62,10 @@ export function runConflict(draft: Draft, run: PolicyRun | undefined): Rejection
 
 type TaskRef = Pick<PolicyRun, "policy" | "task">;
 
-export function recordRun(draft: Draft, run: PolicyRun): void {
+export function recordRun(draft: Draft, run: PolicyRun, nowMs: number): void {
   changeTask(draft, run, () => ({
     runsCount: run.runsCount + 1,
-    lastRunAtMs: draft.context.nowMs,
+    lastRunAtMs: nowMs,
   }));
 }
 
@@ -73,9 +73,10 @@ export function recordResult(
   draft: Draft,
   task: TaskRef,
   { isSuccess, ...given }: RunResult,
+  nowMs: number,
 ): void {
   const detail = given.detail.slice(0, limits.detailLengthMax);
-  const result = { ...given, detail, endedAtMs: draft.context.nowMs };
+  const result = { ...given, detail, endedAtMs: nowMs };
   changeTask(draft, task, ({ failuresCount }) =>
     isSuccess
       ? { failuresCount: 0, lastSuccess: result }

@@ -20,10 +20,14 @@ export function nameProblem(
   return wordProblem(`${kind} name`, name, limits.snapshotNameLengthMax);
 }
 
-/** An ID becomes a part of keys in the repository. */
 export function snapshotIdProblem(id: string): Rejection | undefined {
-  if (/^[\w-]*$/.test(id)) return wordProblem("snapshot ID", id, limits.uuidLengthMax);
-  return invalid("snapshot ID", "must consist of letters, digits, [_] and [-]");
+  return keyPartProblem("snapshot ID", id);
+}
+
+/** Checks an ID that becomes a part of keys in the repository. */
+export function keyPartProblem(label: string, id: string): Rejection | undefined {
+  if (/^[\w-]*$/.test(id)) return wordProblem(label, id, limits.uuidLengthMax);
+  return invalid(label, "must consist of letters, digits, [_] and [-]");
 }
 
 /** Checks all numbers of `value`, and its total length. */

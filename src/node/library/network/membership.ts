@@ -117,6 +117,7 @@ const gatedCapabilities: ReadonlySet<string> = new Set([
   "disk_format_2",
   "snapshots",
   "data_streams",
+  "repository_format_2",
 ]);
 
 async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Promise<void> {

@@ -2,7 +2,6 @@
 import { type Client, type MethodDefinition, type Server, status } from "@grpc/grpc-js";
 
 import type { Clock } from "../../../common/base/clock.js";
-import { within } from "../async.js";
 import { CallError, statusOf } from "../call-error.js";
 import {
   bytesOf,
@@ -21,6 +20,7 @@ import type { CallLimits, UnaryCall } from "./calls.js";
 import { PeerConnections } from "./connections.js";
 import { type Gate, unaryHandler } from "./server.js";
 import type { ExpungeCopyRequest, SelectTasksRequest } from "./task-service.js";
+import { within } from "../../../common/host/pause.js";
 
 export class GrpcReplicationLinks extends PeerConnections<Client> implements ReplicationLinks {
   protected readonly service: typeof replicationService = replicationService;

@@ -8,8 +8,7 @@
  */
 import type { Clock } from "../../../common/base/clock.js";
 import type { Logger } from "../../../common/base/log.js";
-import { pause } from "../../../common/host/pause.js";
-import { within } from "../async.js";
+import { pause, within } from "../../../common/host/pause.js";
 import { isRejection, textOf } from "../call-error.js";
 import type { Authority } from "../copies/controlled-copy.js";
 import type { Reporter } from "../copies/reports.js";

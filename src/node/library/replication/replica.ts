@@ -4,7 +4,6 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import { within } from "../async.js";
 import { CallError } from "../call-error.js";
 import { commonPosition, endsLater, type History } from "./history.js";
 import {
@@ -18,6 +17,7 @@ import {
 import type { ReplicationDeps } from "./replication-deps.js";
 import type { Divergence, LogChange, ShardLog } from "./shard-log.js";
 import type { StoredCopy } from "./stored-copy.js";
+import { within } from "../../../common/host/pause.js";
 
 type Deps = Pick<ReplicationDeps, "stats" | "tuning" | "clock" | "budgets" | "isDiskFull">;
 

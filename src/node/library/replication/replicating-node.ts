@@ -376,7 +376,7 @@ function capabilitiesOf(parts: ReplicatingNodeDeps, directory: DirectoryFormat):
     ...capabilities,
     "index_records",
     ...(directory.isSupported ? ["disk_format_2"] : []),
-    ...(parts.findStore === undefined ? [] : ["snapshots"]),
+    ...(parts.findStore === undefined ? [] : ["snapshots", "repository_format_2"]),
     ...(parts.servesStreams === true ? ["data_streams"] : []),
   ];
 }

@@ -5,7 +5,6 @@
 import { status } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../../common/base/assert.js";
-import { within } from "../async.js";
 import { CallError } from "../call-error.js";
 import type { Prepare } from "../engine.js";
 import { isLargeWrite, LargeWriteTurns } from "./large-write-turns.js";
@@ -15,6 +14,7 @@ import { RecentIds } from "./recent-ids.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, type ReplicaGroup } from "./replica-group.js";
 import { memoryBytes, requestBytes, WriteBatch } from "./write-batch.js";
+import { within } from "../../../common/host/pause.js";
 
 type Refusal = Response<"Write">["refusal"];
 

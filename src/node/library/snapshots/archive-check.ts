@@ -14,16 +14,10 @@ import { ended } from "../async.js";
 import type { Mark } from "../replication/history.js";
 import { noBytes } from "../replication/messages.js";
 import type { TimedMark } from "../replication/upload-source.js";
-import {
-  damagedName,
-  decodeChainHead,
-  decodeItems,
-  decodePage,
-  headName,
-  partName,
-} from "./chain-format.js";
+import { decodeChainHead, decodeItems, decodePage, headName, partName } from "./chain-format.js";
 import { batchesOf } from "./shard-restore.js";
 import { Retries, type UploadContext } from "./upload-context.js";
+import { damagedName } from "../../../common/repository/keys.js";
 
 export class ArchiveCheck {
   readonly context: UploadContext;

@@ -5,6 +5,7 @@
  *     head                                           written when the base is complete
  *     log/<first>-<last>-<term>-<run>-<run before>   committed entries of one run
  *     marks/<last>-<term>-<run>                      empty: the log has reached this entry
+ *     times/<last>-<run>-<time>                      empty: the clock was set back to this time
  *     damaged                                        empty: no snapshot may continue the chain
  *
  * One primary writes the base and the head. Any primary of the shard can write the other objects,
@@ -25,7 +26,6 @@ import {
 } from "../replication/messages.js";
 
 export const headName = "head";
-export const damagedName = "damaged";
 
 /** The end of an entry. `run` is a result of {@link runTag}. */
 export interface ChainPoint {
@@ -71,6 +71,20 @@ export function logName({ before, position, term, run }: LogObject): string {
 
 export function markName({ position, term, run }: ChainEnd): string {
   return `marks/${position}-${term}-${run}`;
+}
+
+/** The entries of the run up to this one were written before this time, whatever time they have. */
+export interface ClockCorrection extends ChainPoint {
+  readonly timeMs: number;
+}
+
+export function correctionName({ position, run, timeMs }: ClockCorrection): string {
+  return `times/${position}-${run}-${timeMs}`;
+}
+
+export function parseCorrectionName(name: string): ClockCorrection | undefined {
+  const [, last, run, timeMs] = /^times\/(\d+)-(\w{16})-(\d+)$/.exec(name) ?? [];
+  return run === undefined ? undefined : { position: Number(last), run, timeMs: Number(timeMs) };
 }
 
 export function parseLogName(name: string): LogObject | undefined {

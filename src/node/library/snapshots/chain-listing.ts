@@ -3,7 +3,6 @@ import {
   type ChainEnd,
   type ChainHead,
   type ChainPoint,
-  damagedName,
   logName,
   type LogObject,
   parseLogName,
@@ -11,6 +10,7 @@ import {
   partName,
   pointOf,
 } from "./chain-format.js";
+import { damagedName } from "../../../common/repository/keys.js";
 
 /** The entries of `object` up to this position belong to the path. */
 export interface PathStep {

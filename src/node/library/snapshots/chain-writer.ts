@@ -4,7 +4,7 @@
  */
 import { BadObjectError } from "../../../common/repository/object-store.js";
 import { Mutex } from "../async.js";
-import { type Mark, runAt } from "../replication/history.js";
+import { type Mark, runAt, endMark } from "../replication/history.js";
 import { decodeHead, noBytes } from "../replication/messages.js";
 import type { LogReader, TimedMark } from "../replication/upload-source.js";
 import {
@@ -19,9 +19,12 @@ import {
   markName,
   pointOf,
   runTag,
+  type ClockCorrection,
+  correctionName,
 } from "./chain-format.js";
 import { ChainListing } from "./chain-listing.js";
 import { Retries, type UploadContext, type Uploaded } from "./upload-context.js";
+import { clockStepMsMin } from "./limits.js";
 
 export class ChainWriter implements LogReader {
   readonly name: string;
@@ -43,6 +46,10 @@ export class ChainWriter implements LogReader {
   #isUnmarked = false;
   #isBroken = false;
   #isFollowing = false;
+  /** The wall clock minus the monotonic clock, at the last call of {@link follow}. */
+  #clockOffsetMs = -Infinity;
+  /** The end of the log when the wall clock was set back, until the chain has this fact. */
+  #correction: ClockCorrection | undefined;
   /** The size of the log, and the monotonic time, at the last complete upload. */
   #caughtUp = { bytes: 0, atMs: -Infinity };
 
@@ -83,10 +90,13 @@ export class ChainWriter implements LogReader {
 
   /** Starts an upload in the background if `flushId` is new, or if a regular one is due. */
   follow(isRegular: boolean, flushId = ""): void {
-    const { clock, tuning, onDone } = this.#context;
+    const { clock, tuning, repository, onDone } = this.#context;
+    this.#watchClock();
     const isFlush = flushId !== "" && flushId !== this.flushedId;
-    const isOld = clock.monotonicMs() - this.#caughtUp.atMs >= tuning.uploadIntervalMs;
-    const isDue = isRegular && !this.hasGap && (isOld || this.isFarBehind);
+    const intervalMs = repository.uploadIntervalMs ?? tuning.uploadIntervalMs;
+    const isOld = clock.monotonicMs() - this.#caughtUp.atMs >= intervalMs;
+    const isDue =
+      isRegular && !this.hasGap && (isOld || this.isFarBehind || this.#correction !== undefined);
     if (this.#isFollowing || !(isFlush || isDue)) return;
     this.#isFollowing = true;
     const finish = (): void => {
@@ -121,6 +131,7 @@ export class ChainWriter implements LogReader {
         this.#isUnmarked = false;
       }
       if (this.#isBroken || end?.position !== mark.position) return undefined;
+      await this.#uploadCorrection();
       this.completeMs = mark.timeMs;
       this.#caughtUp = { bytes: mark.bytes, atMs };
       return mark;
@@ -135,6 +146,24 @@ export class ChainWriter implements LogReader {
       uploaded.objectsCount += 1;
     }
     return bytes;
+  }
+
+  #watchClock(): void {
+    const { clock, source } = this.#context;
+    const timeMs = Math.floor(clock.wallMs());
+    const offsetMs = timeMs - clock.monotonicMs();
+    if (this.#clockOffsetMs - offsetMs >= clockStepMsMin)
+      this.#correction = { ...pointOf(endMark(source.history)), timeMs };
+    this.#clockOffsetMs = offsetMs;
+  }
+
+  /** Without it, a restore would stop at the first entry from the time of the wrong clock. */
+  async #uploadCorrection(): Promise<void> {
+    const correction = this.#correction;
+    if (correction === undefined) return;
+    if (this.#context.repository.hasId)
+      await this.#inSlot(() => this.upload(correctionName(correction), noBytes));
+    if (this.#correction === correction) this.#correction = undefined;
   }
 
   async #inspect(): Promise<ChainHead | undefined> {

@@ -44,6 +44,12 @@ export const operationsPerDocumentMax = 2;
 export const orderCheckMs = 500;
 /** Time for which the orders of a leader stay in force after another one has called the node. */
 export const formerOrdersMsMax = 300_000;
+/** The leader waits 20 s for a call, and the error must reach it. */
+export const leaderCallMsMax = 15_000;
+/** Time for which a check of the ID of a bucket counts. */
+export const bucketCheckMs = 60_000;
+/** A smaller step of the wall clock goes unnoticed. */
+export const clockStepMsMin = 2000;
 export const syncWaitMsMax = 5000;
 /** Time after which a call stops deleting objects, and the number that it deletes at once. */
 export const deletionMsMax = 3000;

@@ -23,7 +23,6 @@ import type { ShardStats } from "../../../common/generated/quidditch/data/ShardS
 import type { SnapshotSource__Output } from "../../../common/generated/quidditch/data/SnapshotSource.js";
 import type { SyncSnapshotsRequest__Output } from "../../../common/generated/quidditch/data/SyncSnapshotsRequest.js";
 import { chainFolder } from "../../../common/repository/keys.js";
-import { within } from "../async.js";
 import { CallError, invalid } from "../call-error.js";
 import { folderName } from "../copies/copy-registry.js";
 import type { RecoveryAttempt } from "../copies/recoveries.js";
@@ -40,6 +39,8 @@ import { type RestoreTestDeps, RestoreTests } from "./restore-tests.js";
 import { restoreShard } from "./shard-restore.js";
 import { ShardUploads } from "./shard-uploads.js";
 import type { UploadContext } from "./upload-context.js";
+import { FolderChecks } from "./folder-checks.js";
+import { within } from "../../../common/host/pause.js";
 
 interface SnapshotDeps extends RepositoryDeps, Omit<RestoreTestDeps, "repositoryOf" | "onDone"> {
   /** Throws unless the leader passes the fence. */
@@ -54,7 +55,7 @@ interface Order<Message = ChainOrder__Output | ArchiveCheckOrder__Output> {
 }
 
 export class NodeSnapshots {
-  readonly #deps: SnapshotDeps;
+  readonly #deps: SnapshotDeps & { readonly checks: FolderChecks };
   readonly #tests: RestoreTests;
   readonly #stopping = new AbortController();
   /** By {@link Repository.identityOf}. */
@@ -72,7 +73,7 @@ export class NodeSnapshots {
   #wakeCall: (() => void) | undefined;
 
   constructor(deps: SnapshotDeps) {
-    this.#deps = deps;
+    this.#deps = { ...deps, checks: new FolderChecks(deps.clock, this.#stopping.signal) };
     setMaxListeners(0, this.#stopping.signal);
     this.#tests = new RestoreTests({
       ...deps,
@@ -85,7 +86,7 @@ export class NodeSnapshots {
     CallRepository: async (request) => {
       await this.#deps.admit(required(request.leader, "leader"));
       const repository = new Repository(this.#deps, required(request.repository, "repository"));
-      return new RepositoryCall(repository, this.#deps.clock, this.#stopping.signal).run(request);
+      return new RepositoryCall(repository, this.#deps.clock).run(request, this.#stopping.signal);
     },
     SyncSnapshots: async (request) => {
       const leader = required(request.leader, "leader");

@@ -1,4 +1,6 @@
 /** Responds to CallRepository, with which the leader reads and changes a repository. */
+import { setMaxListeners } from "node:events";
+
 import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../../../common/base/clock.js";
@@ -10,34 +12,49 @@ import {
   clusterOfKey,
   formatKey,
   snapshotsFolder,
+  isProbe,
 } from "../../../common/repository/keys.js";
-import { BadObjectError } from "../../../common/repository/object-store.js";
+import { BadObjectError, NoResponseError } from "../../../common/repository/object-store.js";
 import { CallError, invalid, textOf } from "../call-error.js";
 import { bufferOf } from "../replication/messages.js";
 import { headName } from "./chain-format.js";
-import { deletionMsMax, deletionsCountMax } from "./limits.js";
+import { deletionMsMax, deletionsCountMax, leaderCallMsMax } from "./limits.js";
 import type { Repository } from "./repository.js";
 
 export class RepositoryCall {
   readonly #repository: Repository;
   readonly #clock: Clock;
-  readonly #signal: AbortSignal;
+  readonly #aborter = new AbortController();
+  readonly #signal = this.#aborter.signal;
   readonly #endMs: number;
   #deletedCount = 0;
+  #isProbe = false;
 
-  constructor(repository: Repository, clock: Clock, signal: AbortSignal) {
+  constructor(repository: Repository, clock: Clock) {
     this.#repository = repository;
     this.#clock = clock;
-    this.#signal = signal;
     this.#endMs = clock.monotonicMs() + deletionMsMax;
+    setMaxListeners(0, this.#signal);
   }
 
-  async run(request: Request): Promise<Response> {
+  async run(request: Request, stopping: AbortSignal): Promise<Response> {
+    this.#isProbe = request.is_probe === true && isProbe(request.key);
+    const stop = (): void => {
+      this.#aborter.abort();
+    };
+    const deadline = this.#clock.after(leaderCallMsMax, () => {
+      this.#aborter.abort(new NoResponseError(leaderCallMsMax));
+    });
+    stopping.addEventListener("abort", stop);
     try {
+      stopping.throwIfAborted();
       return await this.#act(request);
     } catch (error) {
       if (error instanceof BadObjectError) return { fault: error.fault };
       throw error instanceof CallError ? error : new CallError(status.ABORTED, textOf(error));
+    } finally {
+      deadline.cancel();
+      stopping.removeEventListener("abort", stop);
     }
   }
 
@@ -45,11 +62,21 @@ export class RepositoryCall {
     const { action, key } = request;
     switch (action) {
       case "ACTION_READ": {
-        const { content, storedBytes } = await this.#repository.read(key, this.#signal);
+        const source = this.#isProbe ? this.#repository.store : this.#repository;
+        const { content, storedBytes } = await source.read(key, this.#signal);
         return { content: bufferOf(content), stored_bytes: storedBytes };
       }
       case "ACTION_WRITE":
-        return { stored_bytes: await this.#repository.write(key, request.content, this.#signal) };
+        await this.#requireWritable(key);
+        return {
+          stored_bytes: await this.#repository.store.write(key, request.content, this.#signal),
+        };
+      case "ACTION_CHECK":
+        await this.#repository.requireFormat(
+          clusterFolder(this.#repository.clusterUuid),
+          this.#signal,
+        );
+        return {};
       case "ACTION_LIST":
         return this.#list(request);
       case "ACTION_DELETE":
@@ -62,21 +89,32 @@ export class RepositoryCall {
     }
   }
 
+  async #requireWritable(key: string): Promise<void> {
+    if (this.#isProbe) this.#repository.requireOwn(key);
+    else await this.#repository.requireWritable(key, this.#signal);
+  }
+
   /** A sweep must not conclude from a missing mount that no manifest protects a chain. */
   async #list({ key: prefix, is_shallow: isShallow, page }: Request): Promise<Response> {
     const repository = this.#repository;
-    if (prefix !== "") await repository.requireFormat(prefix, this.#signal);
+    const needsFormat = prefix !== "" && !this.#isProbe;
+    if (needsFormat) await repository.requireFormat(prefix, this.#signal);
     const { keys, next } = await repository.store.list({ prefix, isShallow, page }, this.#signal);
-    if (prefix !== "" && next === undefined) await repository.requireFormat(prefix, this.#signal);
+    if (needsFormat && next === undefined) await repository.requireFormat(prefix, this.#signal);
     return { keys: [...keys], ...(next !== undefined && { next_page: next }) };
   }
 
   /** This and the following methods return false if their time has run out. */
   async #delete(key: string): Promise<boolean> {
-    await this.#repository.requireWritable(key, this.#signal);
+    await this.#requireWritable(key);
     if (!key.endsWith("/")) return this.#deleteKeys([key]);
+    // In a bucket with versions, the deletion of a missing object would add a delete marker.
+    const { store } = this.#repository;
+    const { keys, next } = await store.list({ prefix: key, isShallow: true }, this.#signal);
+    if (keys.length === 0 && next === undefined) return true;
     // Without its head, the rest of a manifest counts as unfinished, and not as damaged.
-    await this.#repository.store.delete(key + headName, this.#signal);
+    if (next !== undefined || keys.includes(key + headName))
+      await this.#deleteKeys([key + headName]);
     return this.#deleteBelow(key, () => true);
   }
 

@@ -1,25 +1,27 @@
 /** A node's access to a repository: the rules for changes, and the limits that shards share. */
 import type { Clock } from "../../../common/base/clock.js";
 import type { Repository__Output } from "../../../common/generated/quidditch/data/Repository.js";
-import { clusterOfKey, formatKey, formatText } from "../../../common/repository/keys.js";
+import { clusterOfKey, formatKey } from "../../../common/repository/keys.js";
 import {
   BadObjectError,
   type SealedStore,
   type StoreFinder,
+  type StoreLocation,
 } from "../../../common/repository/object-store.js";
-import type { RepositoryLocation } from "../../../common/model/repository-location.js";
 import { invalid, textOf } from "../call-error.js";
 import type { Fence } from "../copies/fence.js";
-import { bufferOf } from "../replication/messages.js";
 import { SpeedLimit } from "../replication/speed-limit.js";
 import { basesCountMax, logUploadsCountMax, restoresCountMax } from "./limits.js";
 import { Slots } from "../slots.js";
+import type { FolderChecks } from "./folder-checks.js";
 
 export interface RepositoryDeps {
   readonly findStore: StoreFinder;
   readonly fence: Pick<Fence, "record">;
   readonly clock: Clock;
 }
+
+type Deps = RepositoryDeps & { readonly checks: FolderChecks };
 
 export type ReadObject = Awaited<ReturnType<SealedStore["read"]>>;
 
@@ -30,22 +32,31 @@ export class Repository {
     logs: new Slots(logUploadsCountMax),
     restores: new Slots(restoresCountMax),
   };
-  readonly #deps: RepositoryDeps;
+  readonly #deps: Deps;
   #settings: Repository__Output;
   #uploadLimit: SpeedLimit;
   #downloadLimit: SpeedLimit;
 
-  constructor(deps: RepositoryDeps, settings: Repository__Output) {
+  constructor(deps: Deps, settings: Repository__Output) {
     this.#deps = deps;
     this.#settings = settings;
     this.#uploadLimit = new SpeedLimit(deps.clock, settings.snapshot_bytes_per_sec);
     this.#downloadLimit = new SpeedLimit(deps.clock, settings.restore_bytes_per_sec);
   }
 
-  /** Settings with the same identity differ only in their speed limits and storage class. */
+  /** Settings with the same identity differ only in how objects are uploaded and downloaded. */
   static identityOf(settings: Repository__Output): string {
-    const { name, type, path, client, bucket, base_path, is_readonly } = settings;
-    return JSON.stringify([name, type, path, client, bucket, base_path, is_readonly]);
+    const { name, type, path, client, bucket, base_path, is_readonly, id } = settings;
+    return JSON.stringify([name, type, path, client, bucket, base_path, is_readonly, id]);
+  }
+
+  get hasId(): boolean {
+    return this.#settings.id !== undefined;
+  }
+
+  /** Undefined for the default. */
+  get uploadIntervalMs(): number | undefined {
+    return this.#settings.upload_interval_ms;
   }
 
   get clusterUuid(): string {
@@ -119,23 +130,23 @@ export class Repository {
   }
 
   async requireWritable(key: string, signal: AbortSignal): Promise<void> {
+    this.requireOwn(key);
+    if (key !== formatKey(this.clusterUuid)) await this.requireFormat(key, signal);
+  }
+
+  requireOwn(key: string): void {
     const { clusterUuid } = this;
     if (this.#settings.is_readonly) throw invalid(`[${this.#settings.name}] is read-only`);
     if (!key.startsWith(`${clusterUuid}/`) || key.split("/").includes("..")) {
       throw invalid(`${key} is outside the folder of cluster ${clusterUuid}`);
     }
-    if (key !== formatKey(clusterUuid)) await this.requireFormat(key, signal);
   }
 
-  /** Checks the folder of the cluster that has this key. A missing mount looks like an empty one. */
+  /** Checks the folder of the cluster that has this key. */
   async requireFormat(key: string, signal: AbortSignal): Promise<void> {
-    const format = formatKey(clusterOfKey(key));
-    const { content } = await this.store.read(format, signal).catch((error: unknown) => {
-      const advice = "; check that all data nodes mount the same storage, or register it again";
-      throw new Error(textOf(error) + (isMissing(error) ? advice : ""), { cause: error });
-    });
-    if (bufferOf(content).toString() === formatText) return;
-    throw new Error(`the object ${format} is from a newer release; upgrade this node`);
+    const [settings, clusterUuid] = [this.#settings, clusterOfKey(key)];
+    const id = clusterUuid === this.clusterUuid ? settings.id : undefined;
+    await this.#deps.checks.require({ settings, store: this.store, clusterUuid, id }, signal);
   }
 }
 
@@ -143,9 +154,14 @@ function isMissing(error: unknown): boolean {
   return error instanceof BadObjectError && error.fault === "missing";
 }
 
-function locationOf(settings: Repository__Output): RepositoryLocation {
+function locationOf(settings: Repository__Output): StoreLocation {
   const { type, path, client, bucket, base_path: basePath, storage_class: storageClass } = settings;
   if (type === "fs") return { type, path };
   if (type !== "s3") throw new Error(`this node does not support repositories of type [${type}]`);
-  return { type, client, bucket, basePath, ...(storageClass !== "" && { storageClass }) };
+  const { server_side_encryption: encryption, kms_key_id: kmsKeyId } = settings;
+  const options = {
+    ...(storageClass && { storageClass }),
+    ...(encryption && { encryption, kmsKeyId }),
+  };
+  return { type, client, bucket, basePath, ...options };
 }

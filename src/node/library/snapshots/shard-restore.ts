@@ -6,13 +6,19 @@ import { status } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../../common/base/assert.js";
 import type { SnapshotSource__Output } from "../../../common/generated/quidditch/data/SnapshotSource.js";
-import { chainFolder, clusterOfKey } from "../../../common/repository/keys.js";
+import { chainFolder, clusterOfKey, damagedName } from "../../../common/repository/keys.js";
 import { readStoredShard, type StoredShard } from "../../../common/repository/manifest.js";
 import { BadObjectError } from "../../../common/repository/object-store.js";
 import { ended } from "../async.js";
 import { CallError, invalid } from "../call-error.js";
 import type { Run } from "../replication/history.js";
-import { decodeEntry, endOf, noBytes, type WireDocument } from "../replication/messages.js";
+import {
+  decodeEntry,
+  endOf,
+  noBytes,
+  type WireDocument,
+  type LogEntry,
+} from "../replication/messages.js";
 import {
   isConsistent,
   type LogChange,
@@ -20,7 +26,6 @@ import {
   type ShardLog,
 } from "../replication/shard-log.js";
 import {
-  damagedName,
   decodeChainHead,
   decodeItems,
   decodePage,
@@ -28,6 +33,9 @@ import {
   logName,
   partName,
   pointOf,
+  type ClockCorrection,
+  parseCorrectionName,
+  runTag,
 } from "./chain-format.js";
 import { ChainListing, type PathStep } from "./chain-listing.js";
 import { partsPerTurnMax, restoreBatchBytesTarget } from "./limits.js";
@@ -86,6 +94,8 @@ class ShardRestore {
   readonly #job: RestoreJob;
   readonly #stored: StoredShard;
   readonly #folder: string;
+  /** The corrections of clocks before the moment of the restore. */
+  #corrections: readonly ClockCorrection[] = [];
 
   constructor(job: RestoreJob, stored: StoredShard, folder: string) {
     this.#job = job;
@@ -98,28 +108,35 @@ class ShardRestore {
   }
 
   async run(): Promise<void> {
-    const { repository, source, log, run, signal } = this.#job;
+    const { repository, source, run, signal } = this.#job;
     const partsCount = await this.#inSlot(() => this.#begin());
     while (this.#cursor.partsCount < partsCount)
       await this.#inSlot(() => this.#applyParts(partsCount));
     const names = await this.#inSlot(() => repository.namesIn(this.#folder, signal));
     const listing = new ChainListing(names);
-    if (this.#cursor.mark.position <= this.#stored.mark.position) {
-      const path = listing.path(pointOf(this.#cursor.mark), pointOf(this.#stored.mark));
-      if (path === undefined) throw this.#damage("does not lead to the mark of the snapshot");
-      await this.#replay(path, Infinity);
-      const [found, expected] = [log.sizes.documentsCount, this.#stored.docsCount];
-      if (found !== expected) throw this.#damage(`has ${found} documents instead of ${expected}`);
-    }
-    if (source.is_latest || source.until_ms !== undefined) {
-      const path = listing.newestPath(pointOf(this.#cursor.mark));
-      await this.#replay(path, source.until_ms ?? Infinity);
-    }
+    const untilMs = source.until_ms ?? Infinity;
+    this.#corrections = correctionsBefore(untilMs, names, this.#stored);
+    const hasMark = await this.#replayToMark(listing, untilMs);
+    if (hasMark && (source.is_latest || source.until_ms !== undefined))
+      await this.#replay(listing.newestPath(pointOf(this.#cursor.mark)), untilMs);
     // The history begins above position 0, so an empty replica must copy the documents.
     const { position, sequence } = this.#cursor.mark;
     const point = { position: position + 1, sequence, bytes: 0 };
     const runs = [{ ...run, first: point.position }];
     await this.#change({ restart: { floor: point, end: point, runs }, recovery: {} });
+  }
+
+  /** Returns false if the moment is before the mark, which only a chain without a base allows. */
+  async #replayToMark(listing: ChainListing, untilMs: number): Promise<boolean> {
+    const { mark, timeMs, docsCount: expected, hasWholeLog } = this.#stored;
+    if (this.#cursor.mark.position > mark.position) return true;
+    const path = listing.path(pointOf(this.#cursor.mark), pointOf(mark));
+    if (path === undefined) throw this.#damage("does not lead to the mark of the snapshot");
+    await this.#replay(path, hasWholeLog && untilMs < timeMs ? untilMs : Infinity);
+    if (this.#cursor.mark.position < mark.position) return false;
+    const found = this.#job.log.sizes.documentsCount;
+    if (found !== expected) throw this.#damage(`has ${found} documents instead of ${expected}`);
+    return true;
   }
 
   /** Returns the number of parts of the base. */
@@ -176,7 +193,9 @@ class ShardRestore {
     const needed = all.slice(this.#cursor.mark.position - start, throughPosition - start);
     for (const { items } of batchesOf(needed)) {
       const decoded = items.map((item) => decodeEntry(item).entry);
-      const laterAt = decoded.findIndex((entry) => entry.time_ms > untilMs);
+      const laterAt = decoded.findIndex(
+        (entry) => entry.time_ms > untilMs && !this.#isCorrected(entry),
+      );
       const entries = laterAt < 0 ? decoded : decoded.slice(0, laterAt);
       const last = entries.at(-1);
       if (last === undefined) return;
@@ -185,6 +204,12 @@ class ShardRestore {
       await this.#store(documents, { ...this.#cursor, mark, bytes });
       if (laterAt >= 0) return;
     }
+  }
+
+  #isCorrected({ start, run_id: runId }: LogEntry): boolean {
+    return this.#corrections.some(
+      ({ position, run }) => start.position < position && run === runTag(runId),
+    );
   }
 
   /** To a peer recovery, the copy looks like any unfinished one. */
@@ -217,6 +242,17 @@ class ShardRestore {
   #damage(text: string): DamagedSnapshotError {
     return new DamagedSnapshotError(`the chain ${this.#folder} ${text}`);
   }
+}
+
+/** A clock that was set back to before a plausible mark has become wrong, and not right. */
+function correctionsBefore(
+  untilMs: number,
+  names: readonly string[],
+  { timeMs: markMs }: StoredShard,
+): ClockCorrection[] {
+  return names
+    .flatMap((name) => parseCorrectionName(name) ?? [])
+    .filter(({ timeMs }) => timeMs <= untilMs && (timeMs >= markMs || markMs > untilMs));
 }
 
 /** Yields at least one batch. */

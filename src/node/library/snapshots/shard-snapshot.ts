@@ -8,7 +8,7 @@
 import type { ChainOrder__Output } from "../../../common/generated/quidditch/data/ChainOrder.js";
 import type { ShardSnapshot__Output } from "../../../common/generated/quidditch/data/ShardSnapshot.js";
 import { chainName } from "../../../common/repository/keys.js";
-import { endMark } from "../replication/history.js";
+import { endMark, type Mark } from "../replication/history.js";
 import { bytesOf } from "../replication/messages.js";
 import type { TimedMark } from "../replication/upload-source.js";
 import {
@@ -32,6 +32,11 @@ interface Part {
   readonly cursor: string | undefined;
 }
 
+interface NewChain {
+  readonly chain: ChainWriter;
+  readonly head: { -readonly [Field in keyof ChainHead]: ChainHead[Field] };
+}
+
 export class ShardSnapshot {
   readonly id: string;
   readonly uploaded: Uploaded = { bytes: 0, objectsCount: 0 };
@@ -42,6 +47,7 @@ export class ShardSnapshot {
   readonly #context: UploadContext;
   readonly #ordered: ChainWriter | undefined;
   readonly #keepsChain: boolean;
+  readonly #prefersWholeLog: boolean;
   readonly #stopping = new AbortController();
   readonly #retries: Retries;
   #isBaseQueued = false;
@@ -51,6 +57,7 @@ export class ShardSnapshot {
     this.#context = context;
     this.id = order.snapshot_id;
     this.#keepsChain = order.keeps_chain;
+    this.#prefersWholeLog = order.prefers_whole_log === true;
     this.#ordered = ordered;
     this.#retries = new Retries(context, this.#stopping.signal);
     const attempt = async (): Promise<void> => {
@@ -102,39 +109,51 @@ export class ShardSnapshot {
   }
 
   async #beginChain(): Promise<ShardSnapshot__Output> {
-    const { slots } = this.#context.repository;
-    this.#isBaseQueued = true;
-    const { chain, head } = await slots.bases.run(this.#stopping.signal, () => this.#uploadBase());
+    const { floor } = this.#context.source.history;
+    const isWhole = this.#prefersWholeLog && floor.position === 0;
+    const { chain, head } = isWhole
+      ? this.#newChain({ ...floor, runId: "" })
+      : await this.#queueBase();
     const mark = await this.#catchUp(chain, true);
     await this.#upload(chain, headName, encodeChainHead(head));
     return resultOf(chain, head, mark);
   }
 
   /** Each attempt has a new name, because its pages can differ from those of the last one. */
-  async #uploadBase(): Promise<{ chain: ChainWriter; head: ChainHead }> {
-    const { source, clock, newId } = this.#context;
+  #newChain(start: Mark): NewChain {
+    const { clock, newId } = this.#context;
     this.#stopping.signal.throwIfAborted();
-    this.#isBaseQueued = false;
-    // The mark after the last page proves that this one is committed, too.
-    const start = endMark(source.history);
     const chain = new ChainWriter(this.#context, chainName(this.id, runTag(newId())), start);
     this.newChain?.stop();
     this.newChain = chain;
-    const timeMs = Math.floor(clock.wallMs());
     const sums = { partsCount: 0, documentsCount: 0, storedBytes: 0, documentBytes: 0 };
+    return { chain, head: { start, timeMs: Math.floor(clock.wallMs()), ...sums } };
+  }
+
+  #queueBase(): Promise<NewChain> {
+    this.#isBaseQueued = true;
+    return this.#context.repository.slots.bases.run(this.#stopping.signal, () =>
+      this.#uploadBase(),
+    );
+  }
+
+  async #uploadBase(): Promise<NewChain> {
+    this.#isBaseQueued = false;
+    // The mark after the last page proves that this one is committed, too.
+    const { chain, head } = this.#newChain(endMark(this.#context.source.history));
     const buffer = new PartBuffer();
     for (let cursor: string | undefined = ""; cursor !== undefined;) {
       const part = await this.#readPart(cursor, buffer);
       cursor = part.cursor;
       if (part.documentsCount === 0) continue;
-      sums.storedBytes += await this.#upload(chain, partName(sums.partsCount), part.content);
-      sums.partsCount += 1;
-      sums.documentsCount += part.documentsCount;
-      sums.documentBytes += part.documentBytes;
-      this.uploadedDocumentsCount = sums.documentsCount;
+      head.storedBytes += await this.#upload(chain, partName(head.partsCount), part.content);
+      head.partsCount += 1;
+      head.documentsCount += part.documentsCount;
+      head.documentBytes += part.documentBytes;
+      this.uploadedDocumentsCount = head.documentsCount;
       if (chain.isFarBehind || chain.hasGap) await this.#catchUp(chain, false);
     }
-    return { chain, head: { start, timeMs, ...sums } };
+    return { chain, head };
   }
 
   async #readPart(from: string, buffer: PartBuffer): Promise<Part> {
@@ -178,5 +197,6 @@ function resultOf(chain: ChainWriter, head: ChainHead, mark: TimedMark): ShardSn
     time_ms: mark.timeMs,
     total_bytes: head.storedBytes + Math.ceil(compression * (mark.bytes - head.start.bytes)),
     total_objects_count: 1 + head.partsCount + chain.logObjectsCount,
+    ...(head.start.position === 0 && head.partsCount === 0 && { has_whole_log: true }),
   };
 }

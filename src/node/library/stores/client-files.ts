@@ -128,10 +128,18 @@ function tablePairs(lines: readonly string[]): Pair[] | undefined {
 
 function linePairs(lines: readonly string[]): Pair[] {
   return lines.map((line) => {
-    const assignment = line.replace(/^(export\s|set\s|\$env:)/i, "").replace(/\s[#;].*/, "");
+    const assignment = bareAssignment(line.replace(/\s[#;].*/, "").trim());
     const [, name = "", value = ""] = /^([^=:]+)[=:](.*)$/.exec(assignment) ?? [];
     return [name, unquoted(value)];
   });
+}
+
+/** Removes the syntax of shells and JSON. In other lines, a key can end with a comma or a semicolon. */
+function bareAssignment(line: string): string {
+  const command = /^(export\s+|set\s+|\$env:)/i;
+  const ending = command.test(line) ? /\s*;$/ : /(?<=["'”“’])\s*[;,]$/;
+  const rest = line.replace(command, "").replace(ending, "");
+  return rest.replace(/^["'“„‘](\w+=.*)["'”“’]$/, "$1");
 }
 
 function unquoted(text: string): string {

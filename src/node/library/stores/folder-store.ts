@@ -3,14 +3,14 @@
  * blocks only the thread of this repository, and not the thread pool of the process.
  *
  * A folder without its mount looks like a new one. So an empty folder allows only the calls of a
- * registration: listing the top level, and reading or writing `format`.
+ * registration: listing the top level, probes, and reading or writing `format`.
  */
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 
 import { errorText } from "../../../common/base/errors.js";
-import { clusterOfKey, formatKey } from "../../../common/repository/keys.js";
+import { clusterOfKey, formatKey, isProbe } from "../../../common/repository/keys.js";
 import {
   BadObjectError,
   type Listing,
@@ -49,7 +49,7 @@ export function folderStore(target: FolderTarget): ObjectStore {
 
 function put(target: FolderTarget, key: string, bytes: Uint8Array): void {
   const path = checkedPath(target, key);
-  if (!isFormat(key)) checkMounted(target);
+  if (!isOfRegistration(key)) checkMounted(target);
   const uploads = uploadsFolder(target, key);
   const temporary = join(uploads, randomUUID());
   if (fs.mkdirSync(uploads, { recursive: true }) !== undefined) syncParents(uploads, target.root);
@@ -116,7 +116,7 @@ function get(target: FolderTarget, key: string): Uint8Array | undefined {
     if (fs.statSync(path).size > maxSealedBytes) throw new BadObjectError(key, "damaged");
     return fs.readFileSync(path);
   });
-  if (bytes === undefined && !isFormat(key)) checkMounted(target);
+  if (bytes === undefined && !isOfRegistration(key)) checkMounted(target);
   return bytes;
 }
 
@@ -127,7 +127,7 @@ function list(target: FolderTarget, request: ListRequest): Listing {
     keys.push(key);
     if (keys.length === pageKeysMax) break;
   }
-  if (request.prefix !== "") checkMounted(target);
+  if (request.prefix !== "" && !isProbe(request.prefix)) checkMounted(target);
   return { keys, next: keys.length === pageKeysMax ? keys.at(-1) : undefined };
 }
 
@@ -147,8 +147,7 @@ function* walk(top: string, { prefix, isShallow, page = "" }: ListRequest): Gene
 
 function childrenOf(top: string, prefix: string): string[] {
   const folder = join(top, prefix);
-  const all = ignoring(["ENOENT"], () => fs.readdirSync(folder, { withFileTypes: true })) ?? [];
-  const entries = all.filter(({ name }) => isKey(name));
+  const entries = entriesOf(folder).filter(({ name }) => isKey(name));
   // A link can hide a manifest, and a sweep would then delete its chains.
   const link = entries.find((entry) => entry.isSymbolicLink());
   if (link !== undefined) {
@@ -157,15 +156,33 @@ function childrenOf(top: string, prefix: string): string[] {
   return entries.map((entry) => `${prefix}${entry.name}${entry.isDirectory() ? "/" : ""}`).sort();
 }
 
+type Entry = Pick<fs.Dirent, "name" | "isDirectory" | "isSymbolicLink">;
+
+/**
+ * If the server sends no types, as with NFS 3, Node.js calls `lstat` for each entry. Its error for
+ * an entry that another node has just deleted looks like the error for a missing folder.
+ */
+function entriesOf(folder: string): Entry[] {
+  const typed = ignoring(removedCodes, () => fs.readdirSync(folder, { withFileTypes: true }));
+  if (typed !== undefined) return typed;
+  return (ignoring(["ENOENT"], () => fs.readdirSync(folder)) ?? []).flatMap((name) => {
+    const stats = ignoring(["ENOENT"], () => fs.lstatSync(join(folder, name)));
+    return stats === undefined ? [] : Object.assign(stats, { name });
+  });
+}
+
 function remove(target: FolderTarget, key: string): void {
   const path = checkedPath(target, key);
-  checkMounted(target);
+  if (!isProbe(key)) checkMounted(target);
   if (isFormat(key)) fs.rmSync(uploadsFolder(target, key), { recursive: true, force: true });
   ignoring(["ENOENT"], () => {
     fs.unlinkSync(path);
   });
   ignoring([...removedCodes, "ENOTEMPTY", "EEXIST", "EBUSY"], () => {
     for (let folder = dirname(path); folder !== target.path; folder = dirname(folder)) {
+      // A failed registration leaves no folder for the cluster.
+      if (isProbe(key) && fs.readdirSync(folder).join() === ".uploads")
+        fs.rmdirSync(uploadsFolder(target, key));
       fs.rmdirSync(folder);
     }
   });
@@ -198,6 +215,10 @@ function checkMounted({ path }: FolderTarget): void {
     `the folder ${path} is empty or missing; mount the same folder on all data nodes, or ` +
       "register the repository again if it was erased",
   );
+}
+
+function isOfRegistration(key: string): boolean {
+  return isFormat(key) || isProbe(key);
 }
 
 function isFormat(key: string): boolean {

@@ -25,6 +25,8 @@ export const basePathBytesMax = 512;
 export const temporaryFileMsMax = 3_600_000;
 export const renameAttemptsMax = 5;
 
+/** The storage classes for rare access bill this size for each smaller object. */
+export const billedBytesMin: number = 128 * 1024;
 export const s3AttemptsMax = 4;
 export const s3ConnectMsMax = 10_000;
 export const s3SilenceMsMax = 30_000;

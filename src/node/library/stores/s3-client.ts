@@ -1,4 +1,5 @@
 /** Configures the client of the AWS SDK, and describes its errors without secrets. */
+import { Agent as HttpAgent } from "node:http";
 import { Agent } from "node:https";
 import { Readable } from "node:stream";
 
@@ -18,7 +19,9 @@ class ResponseTooLargeError extends Error {
 }
 
 export function createS3Client({ options, bucket }: S3Target, { keys, ca }: ClientFiles): S3Client {
-  const { endpoint, region } = options;
+  const { endpoint, region, proxy } = options;
+  // An agent ignores the variables of the process, so only the setting can select a proxy.
+  const proxyEnv = proxy === undefined ? undefined : { HTTP_PROXY: proxy, HTTPS_PROXY: proxy };
   const client = new S3Client({
     region,
     ...(endpoint !== undefined && { endpoint }),
@@ -40,7 +43,8 @@ export function createS3Client({ options, bucket }: S3Target, { keys, ca }: Clie
     requestHandler: {
       connectionTimeout: s3ConnectMsMax,
       socketTimeout: s3SilenceMsMax,
-      httpsAgent: new Agent({ keepAlive: true, ca }),
+      httpAgent: new HttpAgent({ keepAlive: true, proxyEnv }),
+      httpsAgent: new Agent({ keepAlive: true, ca, proxyEnv }),
     },
   });
   // The SDK repeats a broken download only if the body is read within the attempt.
@@ -71,10 +75,15 @@ async function chunksOf(body: AsyncIterable<Buffer>): Promise<Buffer[]> {
 export function s3ErrorText(error: unknown, client: string): string {
   const { name, code = name, $metadata } = error as SdkError;
   const status = $metadata?.httpStatusCode;
-  const shown = /^\w{1,64}$/.test(code) && code !== "Error" ? code : "unexpected response";
+  const shown = /^[\w.]{1,64}$/.test(code) && code !== "Error" ? code : "unexpected response";
   const cause = status === undefined ? shown : `${shown} (status ${status})`;
   return `${cause}; ${remedyOf(cause, client)}`;
 }
+
+const kmsActions = "kms:GenerateDataKey and kms:Decrypt";
+const deniedAdvice =
+  "allow s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject, and with KMS also " +
+  `${kmsActions}; if the bucket demands encryption, set server_side_encryption_type for the repository`;
 
 function remedyOf(cause: string, client: string): string {
   const setting = (name: string): string => `the node's setting ${s3SettingName(client, name)}`;
@@ -86,8 +95,11 @@ function remedyOf(cause: string, client: string): string {
     [/InvalidObjectState/, "restore the object from the archive, and let the bucket archive none"],
     [/StorageClass/, "register the repository with another storage_class"],
     [/Quota|status 507/, "enlarge the storage, or delete snapshots"],
+    [/LocationConstraint/, `set ${setting("region")} to the region of the bucket`],
+    [/^KMS|KMS\w*Exception/, `check the KMS key, and allow ${kmsActions}`],
+    [/PROXY|status 407/, `check the proxy, and ${setting("proxy")}`],
     [/HeaderMalformed|Region|status 30/, `check the endpoint, and ${setting("region")}`],
-    [/status 403/, "allow s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject"],
+    [/status 403/, deniedAdvice],
     [/CERT|UNABLE_TO_VERIFY/, `check the certificate of the server, and ${setting("ca_file")}`],
   ];
   const found = remedies.find(([pattern]) => pattern.test(cause));

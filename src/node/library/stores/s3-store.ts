@@ -8,14 +8,16 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
   type S3Client,
+  type ServerSideEncryption,
   type StorageClass,
 } from "@aws-sdk/client-s3";
 
 import type { Listing, ListRequest, ObjectStore } from "../../../common/repository/object-store.js";
 import { type ClientFiles, readClientFiles } from "./client-files.js";
-import { pageKeysMax } from "./limits.js";
+import { pageKeysMax, billedBytesMin } from "./limits.js";
 import { createS3Client, s3ErrorText } from "./s3-client.js";
 import { isKey, isPrefix, type S3Target, targetText } from "./targets.js";
+import { isProbe } from "../../../common/repository/keys.js";
 
 /** The response could be mistaken for a success, like the start page of a web server. */
 class IncompleteResponseError extends Error {
@@ -39,7 +41,9 @@ export class S3Store implements ObjectStore {
       Body: bytes,
       // A bucket with Object Lock requires a checksum.
       ContentMD5: hash("md5", bytes, "base64"),
-      StorageClass: this.#target.storageClass?.toUpperCase() as StorageClass | undefined,
+      StorageClass: storageClassOf(this.#target, key, bytes.length) as StorageClass | undefined,
+      ServerSideEncryption: this.#target.encryption as ServerSideEncryption | undefined,
+      SSEKMSKeyId: this.#target.kmsKeyId,
     });
     return this.#call(`write ${key}`, async (client) => {
       const { ETag } = await client.send(command, { abortSignal });
@@ -107,6 +111,17 @@ export class S3Store implements ObjectStore {
       throw new Error(`cannot ${action} in ${targetText(target)}: ${reason}`);
     }
   }
+}
+
+/** A probe always has the class, so that a registration fails if the server does not know it. */
+function storageClassOf(
+  { storageClass }: S3Target,
+  key: string,
+  bytes: number,
+): string | undefined {
+  const name = storageClass?.toUpperCase();
+  const isOverpriced = name?.endsWith("_IA") === true && bytes < billedBytesMin && !isProbe(key);
+  return isOverpriced ? undefined : name;
 }
 
 /** The status 404 is not enough: it also stands for a missing bucket, or comes from a proxy. */

@@ -4,6 +4,8 @@ export interface S3ClientOptions {
   /** URL of the server. If omitted, the client uses Amazon S3. */
   readonly endpoint?: string | undefined;
   readonly region: string;
+  /** URL of an HTTP proxy. */
+  readonly proxy?: string | undefined;
   /** True if the bucket is part of the path, and not of the host name. */
   readonly isPathStyle: boolean;
   /** With `search`, the AWS SDK reads variables and profiles, and calls metadata services. */

@@ -7,7 +7,7 @@ import { Worker } from "node:worker_threads";
 import type { Clock } from "../../../common/base/clock.js";
 import { errorText } from "../../../common/base/errors.js";
 import { threadProgram } from "../../../common/host/thread-program.js";
-import { BadObjectError } from "../../../common/repository/object-store.js";
+import { BadObjectError, NoResponseError } from "../../../common/repository/object-store.js";
 import * as limits from "./limits.js";
 import type { StoreCall, StoreReply, StoreRequest } from "./serve-store.js";
 import { type Target, targetText } from "./targets.js";
@@ -71,11 +71,14 @@ export class StoreThread {
       reject(reason);
     };
     const onAbort = (): void => {
-      cancel(signal.reason);
+      const reason: unknown = signal.reason;
+      cancel(
+        reason instanceof NoResponseError ? new NoResponseError(reason.waitedMs, place) : reason,
+      );
     };
     const { msMax } = kinds[this.#target.type];
     const deadline = this.#clock.after(msMax, () => {
-      cancel(new Error(`${place} has not responded for ${msMax / 1000} s; check its server`));
+      cancel(new NoResponseError(msMax, place));
     });
     signal.addEventListener("abort", onAbort);
     this.#waiting.set(id, { call, resolve, reject });

@@ -3,8 +3,7 @@
  * hanging mount delays no other repository.
  */
 import type { Clock } from "../../../common/base/clock.js";
-import type { SealedStore } from "../../../common/repository/object-store.js";
-import type { RepositoryLocation } from "../../../common/model/repository-location.js";
+import type { SealedStore, StoreLocation } from "../../../common/repository/object-store.js";
 import { keptThreadsMax, threadsMax } from "./limits.js";
 import type { StoreCall } from "./serve-store.js";
 import type { StoreOptions } from "./store-options.js";
@@ -23,7 +22,7 @@ export class Stores {
   }
 
   /** Throws if the options do not allow the location. Starts no thread. */
-  find(location: RepositoryLocation): SealedStore {
+  find(location: StoreLocation): SealedStore {
     const target = targetOf(location, this.#options);
     return {
       write: (key, content, signal) =>

@@ -1,9 +1,9 @@
 /** Checks locations and keys, so that no request leaves the configured folders and servers. */
 import { join, resolve } from "node:path";
 
-import type { RepositoryLocation } from "../../../common/model/repository-location.js";
 import { basePathBytesMax, keyLengthMax } from "./limits.js";
 import type { S3ClientOptions, StoreOptions } from "./store-options.js";
+import type { StoreLocation } from "../../../common/repository/object-store.js";
 
 export interface FolderTarget {
   readonly type: "fs";
@@ -12,7 +12,7 @@ export interface FolderTarget {
   readonly path: string;
 }
 
-type S3Location = Extract<RepositoryLocation, { type: "s3" }>;
+type S3Location = Extract<StoreLocation, { type: "s3" }>;
 
 export interface S3Target extends S3Location {
   readonly options: S3ClientOptions;
@@ -21,14 +21,16 @@ export interface S3Target extends S3Location {
 export type Target = FolderTarget | S3Target;
 
 /** Touches no file. Throws if the options do not allow the location. */
-export function targetOf(location: RepositoryLocation, options: StoreOptions): Target {
+export function targetOf(location: StoreLocation, options: StoreOptions): Target {
   return location.type === "fs"
     ? folderTarget(location.path, options)
     : s3Target(location, options);
 }
 
 export function targetText(target: Target): string {
-  return target.type === "fs" ? `the folder ${target.path}` : `the bucket ${target.bucket}`;
+  if (target.type === "fs") return `the folder ${target.path}`;
+  const { endpoint, region } = target.options;
+  return `the bucket ${target.bucket} at ${endpoint ?? `Amazon S3 in ${region}`}`;
 }
 
 export function s3SettingName(client: string, setting: string): string {
@@ -74,7 +76,7 @@ function folderTarget(given: string, { folders }: StoreOptions): FolderTarget {
 }
 
 function s3Target(location: S3Location, { s3Clients }: StoreOptions): S3Target {
-  const { bucket, basePath, storageClass } = location;
+  const { bucket, basePath } = location;
   const client = location.client.toLowerCase();
   const options = s3Clients.get(client);
   if (options === undefined) {
@@ -96,7 +98,7 @@ function s3Target(location: S3Location, { s3Clients }: StoreOptions): S3Target {
         'characters, and no parts that are empty, "." or ".."',
     );
   }
-  return { type: "s3", client, bucket, basePath, storageClass, options };
+  return { ...location, client, options };
 }
 
 function isBasePath(text: string): boolean {

@@ -6,9 +6,9 @@
 import type { JsonObject } from "../../../common/base/canonical-json.js";
 import { MasterError } from "../../../common/base/errors.js";
 import { parseJson } from "../../../common/base/exact-number.js";
-import { pause } from "../../../common/host/pause.js";
+import { pause, within } from "../../../common/host/pause.js";
 import type { AssembledNode } from "../../library/assembly.js";
-import { ended, nodeClock, within } from "../../library/async.js";
+import { ended, nodeClock } from "../../library/async.js";
 import { textOf } from "../../library/call-error.js";
 import type { IndexIdentity } from "../../library/engine.js";
 import type { IndexView } from "../../library/routing/cluster-view.js";

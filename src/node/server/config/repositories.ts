@@ -18,6 +18,7 @@ interface ClientSettings {
   readonly region: DefaultedSetting<string>;
   readonly pathStyle: Setting<boolean>;
   readonly caFile: Setting<string>;
+  readonly proxy: Setting<string>;
 }
 
 const absolutePath = values.scalar("an absolute path", (text) =>
@@ -104,6 +105,13 @@ function clientSettings(client: string): ClientSettings {
       example: "/etc/quidditch/s3-ca.crt",
       help: "certificates of the accepted CAs for the S3 server",
     },
+    proxy: {
+      ...names("proxy", "URL"),
+      parse: endpoint,
+      without: "none",
+      example: "http://proxy.example.org:3128",
+      help: "HTTP proxy for the requests to the S3 server",
+    },
   };
 }
 
@@ -138,6 +146,7 @@ function pickClient(picker: Picker, table: ClientSettings): S3ClientOptions | un
     region: picker.pick(table.region),
     isPathStyle: picker.pick(table.pathStyle, url !== undefined),
     caFile: picker.pick(table.caFile, undefined),
+    proxy: picker.pick(table.proxy, undefined),
   };
   const choice = `set either ${labelOf(table.keysFile)} or ${labelOf(table.findCredentials)}`;
   if (keysFile !== undefined) {

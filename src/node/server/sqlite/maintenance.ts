@@ -2,7 +2,7 @@
  * Runs the rebuilds of one copy in format 2, one at a time. No result of a read depends on them, so
  * after a failure, such as a full disk, the copy keeps working and they are repeated later.
  */
-import { ended, Mutex, nodeClock, within } from "../../library/async.js";
+import { ended, Mutex, nodeClock } from "../../library/async.js";
 import type { StoreBatch } from "../../library/engine.js";
 import { markedShareMax } from "../../search/blocks/rebuilds.js";
 import { emptyRules } from "../../search/fields/index-rules.js";
@@ -17,6 +17,7 @@ import {
   unsearchedMsMin,
 } from "../limits.js";
 import { ParsedRules } from "./parsed-rules.js";
+import { within } from "../../../common/host/pause.js";
 
 /** The part of the maintenance that all copies of a node share. */
 export class SharedMaintenance {

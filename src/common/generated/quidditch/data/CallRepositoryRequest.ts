@@ -12,6 +12,7 @@ export const _quidditch_data_CallRepositoryRequest_Action = {
   ACTION_LIST: 'ACTION_LIST',
   ACTION_DELETE: 'ACTION_DELETE',
   ACTION_DELETE_CLUSTER: 'ACTION_DELETE_CLUSTER',
+  ACTION_CHECK: 'ACTION_CHECK',
 } as const;
 
 export type _quidditch_data_CallRepositoryRequest_Action =
@@ -27,6 +28,8 @@ export type _quidditch_data_CallRepositoryRequest_Action =
   | 4
   | 'ACTION_DELETE_CLUSTER'
   | 5
+  | 'ACTION_CHECK'
+  | 6
 
 export type _quidditch_data_CallRepositoryRequest_Action__Output = typeof _quidditch_data_CallRepositoryRequest_Action[keyof typeof _quidditch_data_CallRepositoryRequest_Action]
 
@@ -38,7 +41,9 @@ export interface CallRepositoryRequest {
   'content'?: (Buffer | Uint8Array | string);
   'is_shallow'?: (boolean);
   'page'?: (string);
+  'is_probe'?: (boolean);
   '_page'?: "page";
+  '_is_probe'?: "is_probe";
 }
 
 export interface CallRepositoryRequest__Output {
@@ -49,5 +54,7 @@ export interface CallRepositoryRequest__Output {
   'content': (Buffer);
   'is_shallow': (boolean);
   'page'?: (string);
+  'is_probe'?: (boolean);
   '_page'?: "page";
+  '_is_probe'?: "is_probe";
 }

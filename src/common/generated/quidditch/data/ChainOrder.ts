@@ -11,6 +11,8 @@ export interface ChainOrder {
   'flush_id'?: (string);
   'keeps_chain'?: (boolean);
   'begins_chain'?: (boolean);
+  'prefers_whole_log'?: (boolean);
+  '_prefers_whole_log'?: "prefers_whole_log";
 }
 
 export interface ChainOrder__Output {
@@ -23,4 +25,6 @@ export interface ChainOrder__Output {
   'flush_id': (string);
   'keeps_chain': (boolean);
   'begins_chain': (boolean);
+  'prefers_whole_log'?: (boolean);
+  '_prefers_whole_log'?: "prefers_whole_log";
 }

@@ -13,6 +13,14 @@ export interface Repository {
   'is_readonly'?: (boolean);
   'snapshot_bytes_per_sec'?: (number | string | Long);
   'restore_bytes_per_sec'?: (number | string | Long);
+  'id'?: (string);
+  'upload_interval_ms'?: (number | string | Long);
+  'server_side_encryption'?: (string);
+  'kms_key_id'?: (string);
+  '_id'?: "id";
+  '_upload_interval_ms'?: "upload_interval_ms";
+  '_server_side_encryption'?: "server_side_encryption";
+  '_kms_key_id'?: "kms_key_id";
 }
 
 export interface Repository__Output {
@@ -26,4 +34,12 @@ export interface Repository__Output {
   'is_readonly': (boolean);
   'snapshot_bytes_per_sec': (number);
   'restore_bytes_per_sec': (number);
+  'id'?: (string);
+  'upload_interval_ms'?: (number);
+  'server_side_encryption'?: (string);
+  'kms_key_id'?: (string);
+  '_id'?: "id";
+  '_upload_interval_ms'?: "upload_interval_ms";
+  '_server_side_encryption'?: "server_side_encryption";
+  '_kms_key_id'?: "kms_key_id";
 }

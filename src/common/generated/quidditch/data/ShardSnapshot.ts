@@ -12,6 +12,8 @@ export interface ShardSnapshot {
   'time_ms'?: (number | string | Long);
   'total_bytes'?: (number | string | Long);
   'total_objects_count'?: (number | string | Long);
+  'has_whole_log'?: (boolean);
+  '_has_whole_log'?: "has_whole_log";
 }
 
 export interface ShardSnapshot__Output {
@@ -24,4 +26,6 @@ export interface ShardSnapshot__Output {
   'time_ms': (number);
   'total_bytes': (number);
   'total_objects_count': (number);
+  'has_whole_log'?: (boolean);
+  '_has_whole_log'?: "has_whole_log";
 }

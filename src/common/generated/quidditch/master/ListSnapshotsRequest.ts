@@ -8,7 +8,9 @@ export interface ListSnapshotsRequest {
   'with_shards'?: (boolean);
   'wait_ms'?: (number);
   'page_token'?: (string);
+  'with_absent_indices'?: (boolean);
   '_page_token'?: "page_token";
+  '_with_absent_indices'?: "with_absent_indices";
 }
 
 export interface ListSnapshotsRequest__Output {
@@ -18,5 +20,7 @@ export interface ListSnapshotsRequest__Output {
   'with_shards': (boolean);
   'wait_ms': (number);
   'page_token'?: (string);
+  'with_absent_indices'?: (boolean);
   '_page_token'?: "page_token";
+  '_with_absent_indices'?: "with_absent_indices";
 }

@@ -12,6 +12,8 @@ export interface RestoredIndex {
   'existing_state'?: (string);
   'snapshot_ended_at_ms'?: (number | string | Long);
   'writing_stream'?: (string);
+  'is_replacement_final'?: (boolean);
+  '_is_replacement_final'?: "is_replacement_final";
 }
 
 export interface RestoredIndex__Output {
@@ -24,4 +26,6 @@ export interface RestoredIndex__Output {
   'existing_state': (string);
   'snapshot_ended_at_ms': (number);
   'writing_stream': (string);
+  'is_replacement_final'?: (boolean);
+  '_is_replacement_final'?: "is_replacement_final";
 }

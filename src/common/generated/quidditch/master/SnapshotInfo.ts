@@ -25,6 +25,9 @@ export interface SnapshotInfo {
   'added_bytes'?: (number | string | Long);
   'failures'?: (_quidditch_master_SnapshotShardInfo)[];
   'shards'?: (_quidditch_master_SnapshotShardInfo)[];
+  'is_archive'?: (boolean);
+  'absent_indices'?: ({[key: string]: string});
+  '_is_archive'?: "is_archive";
 }
 
 export interface SnapshotInfo__Output {
@@ -49,4 +52,7 @@ export interface SnapshotInfo__Output {
   'added_bytes': (number);
   'failures': (_quidditch_master_SnapshotShardInfo__Output)[];
   'shards': (_quidditch_master_SnapshotShardInfo__Output)[];
+  'is_archive'?: (boolean);
+  'absent_indices': ({[key: string]: string});
+  '_is_archive'?: "is_archive";
 }

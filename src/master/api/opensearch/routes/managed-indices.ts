@@ -33,6 +33,8 @@ const base = "/_plugins/_ism";
 const changeSchema = object({
   ...all(text, "policy_id state?"),
   "include?": listOf(object({ state: text })),
+  // Terraform always sends it. OpenSearch computes it itself, whatever a request says.
+  "is_safe?": flag,
 });
 const simulateSchema = object({ "policy_id?": text, "policy?": open, indices: listOf(text) });
 const updateResponse = responseBody(

@@ -20,6 +20,7 @@ import { bytesOf, plainAmount, timeForm } from "../../../../common/model/setting
 import { nameProblem, snapshotNameProblem } from "../snapshots/names.js";
 import { ageMsMax, policyJsonBytesMax, policyJsonLevelsMax } from "./limits.js";
 import { PolicySection } from "./policy-section.js";
+import { ambiguousUnitProblem, hasAmbiguousUnit } from "../../../state/settings/ambiguous-times.js";
 
 /** An exported policy has these fields, next to `policy` and inside it. */
 const documentFields = ["_id", "_version", "_seq_no", "_primary_term"];
@@ -125,9 +126,7 @@ function amountOf(section: PolicySection, kind: Condition["kind"]): Amount {
 function durationOf(section: PolicySection, name: string): Amount {
   const given = section.value(name);
   const written = typeof given === "string" ? given.trim() : "";
-  if (written.endsWith("M")) {
-    throw section.invalid(name, "has the ambiguous unit [M]; use [d] for days or [m] for minutes");
-  }
+  if (hasAmbiguousUnit(written)) throw section.invalid(name, ambiguousUnitProblem);
   const form = timeForm(ageMsMax);
   const text = plainAmount(written);
   const value = form.parse(text);

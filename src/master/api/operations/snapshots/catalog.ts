@@ -1,7 +1,11 @@
 /** Finds snapshots by name, among the jobs in the state and the manifests in a repository. */
 import { MasterError } from "../../../../common/base/errors.js";
 import type { Steps } from "../../../../common/base/steps.js";
-import type { ListedSnapshot, UnreadableSnapshot } from "../../../leader/controller.js";
+import {
+  type ListedSnapshot,
+  type UnreadableSnapshot,
+  isAnchor,
+} from "../../../leader/controller.js";
 import type { SnapshotCreation } from "../../../../common/model/snapshot-job.js";
 import { jobsOf } from "../../../state/snapshots/repository-use.js";
 import { warningsCountMax } from "./limits.js";
@@ -22,6 +26,11 @@ export function unfinishedSnapshots(repository: string, call: SnapshotCall): Cat
 
 /** Reads only memory, so it also works while the repository hangs. The oldest comes first. */
 export function cachedSnapshots(repository: string, call: SnapshotCall): CatalogEntry[] {
+  return withAnchors(repository, call).filter((one) => one.kind !== "finished" || !isAnchor(one));
+}
+
+/** Like {@link cachedSnapshots}. Only a restore to a moment sees the anchors of chains. */
+export function withAnchors(repository: string, call: SnapshotCall): CatalogEntry[] {
   const { snapshots = [], unreadable = [] } = call.leader.list(repository) ?? {};
   return [
     ...unreadable.map((one) => ({ ...one, repository, kind: "unreadable" as const })),

@@ -1,4 +1,4 @@
-/** Plans the restore of templates, policies and persistent settings. It removes none of them. */
+/** Plans the restore of templates, repositories, policies and persistent settings. It removes none. */
 import { MasterError } from "../../../../common/base/errors.js";
 import { mapSteps, type Steps } from "../../../../common/base/steps.js";
 import type { StateLine } from "../../../../common/repository/manifest.js";
@@ -13,22 +13,32 @@ import { isHiddenEntry, layeredChanges } from "../../../state/settings/transient
 import { excludedNodeWarnings } from "../indices.js";
 import { overlappingTemplates } from "../pattern-overlap.js";
 import type { CommandDraft } from "./command-draft.js";
+import type { RepositorySet } from "../../../state/commands/repositories.js";
+
+interface GlobalOptions {
+  readonly author: Author;
+  readonly skipsPolicies: boolean;
+  readonly registrations: readonly RepositorySet[];
+  /** Restores only the global state again. */
+  readonly command: string;
+}
 
 /** @throws MasterError */
 export function* addGlobalState(
   draft: CommandDraft,
   lines: readonly StateLine[],
-  { author, skipsPolicies }: { readonly author: Author; readonly skipsPolicies: boolean },
+  { author, skipsPolicies, registrations, command }: GlobalOptions,
 ): Steps<void> {
   const templates = lines.flatMap((line) => (line.kind === "template" ? line.template : []));
   yield* addTemplates(draft, templates);
+  for (const registration of registrations) draft.add(registration);
   for (const { policy } of lines.filter((line) => line.kind === "policy")) {
     if (skipsPolicies) draft.warn(["skipped the snapshot policies: they require the role admin"]);
     else addPolicy(draft, policy);
     yield;
   }
   for (const { policy } of lines.filter((line) => line.kind === "lifecyclePolicy")) {
-    addLifecyclePolicy(draft, policy);
+    addLifecyclePolicy(draft, policy, command);
     yield;
   }
   // Settings come last, because they can block all further changes.
@@ -74,8 +84,12 @@ function addPolicy(draft: CommandDraft, policy: PolicySpec): void {
 }
 
 /** An existing policy stays, because an older version could delete its indices earlier. */
-function addLifecyclePolicy(draft: CommandDraft, policy: LifecyclePolicySpec): void {
-  const { lifecyclePolicies, repositories } = draft.before;
+function addLifecyclePolicy(
+  draft: CommandDraft,
+  policy: LifecyclePolicySpec,
+  command: string,
+): void {
+  const { lifecyclePolicies, repositories } = draft.state;
   const missing = repositoriesOf(policy).find((name) => !repositories.has(name));
   if (lifecyclePolicies.has(policy.name)) {
     draft.warn([`kept the existing lifecycle policy [${policy.name}]`]);
@@ -84,7 +98,7 @@ function addLifecyclePolicy(draft: CommandDraft, policy: LifecyclePolicySpec): v
   } else {
     draft.warn([
       `skipped the lifecycle policy [${policy.name}]; register its repository [${missing}], and ` +
-        "restore the global state again",
+        `then run \`${command}\``,
     ]);
   }
 }

@@ -22,6 +22,11 @@ export const clockSkewMs = 2_000;
 
 /** It covers stale listings, and most restores by other clusters. */
 export const keepDeletedMsMin: number = 10 * 60_000;
+/** The finding and the alert about old uploads begin at 20 minutes. */
+export const uploadIntervalMsMax: number = 15 * 60_000;
+export const uploadIntervalMsMin = 1_000;
+/** Time for which a restore waits for the checks of the repositories that it registers. */
+export const registrationWaitMs = 8_000;
 export const durationMsMax: number = 36_500 * 86_400_000;
 
 export const renameLengthMax = 1_000;

@@ -14,6 +14,8 @@ import {
 import { listPageBytesTarget, listRowBytes } from "./limits.js";
 import type { SnapshotCall } from "./snapshot-call.js";
 import { snapshotInfo, storedShardInfos } from "./snapshot-info.js";
+import type { ClusterState } from "../../../../common/model/model.js";
+import { isRestoring } from "../../../../common/model/restore-origin.js";
 
 type Request = HandlerRequest<"ListSnapshots">;
 
@@ -77,7 +79,7 @@ async function entriesOf(
 
 function* pageOf(
   entries: readonly CatalogEntry[],
-  { page_token: token = "", with_shards: hasShards }: Request,
+  { page_token: token = "", with_shards: hasShards, with_absent_indices: hasAbsent }: Request,
   call: SnapshotCall,
 ): Steps<{ page: Map<CatalogEntry, SnapshotInfo>; next?: CatalogEntry }> {
   const start = token === "" ? 0 : entries.findIndex((entry) => tokenOf(entry) === token);
@@ -86,8 +88,15 @@ function* pageOf(
   }
   const page = new Map<CatalogEntry, SnapshotInfo>();
   let bytes = 0;
+  const present = hasAbsent === true ? presentUuids(call.state) : undefined;
   for (const entry of entries.slice(start)) {
     const info = snapshotInfo(entry, call);
+    if (present !== undefined && entry.kind === "finished" && entry.result !== "FAILED") {
+      const absent = entry.indices.filter(
+        ({ uuid, isComplete }) => isComplete && !present.has(uuid),
+      );
+      info.absent_indices = Object.fromEntries(absent.map(({ uuid, name }) => [uuid, name]));
+    }
     const brief = { ...info, shards: [] };
     bytes += JSON.stringify(brief).length + (hasShards ? info.total_shards * listRowBytes : 0);
     if (bytes > listPageBytesTarget && page.size > 0) return { page, next: entry };
@@ -95,6 +104,14 @@ function* pageOf(
     yield;
   }
   return { page };
+}
+
+/** Returns the UUIDs of the indices, and those of the sources of their finished restores. */
+function presentUuids({ indices }: ClusterState): Set<string> {
+  const present = [...indices.values()].filter((index) => !isRestoring(index));
+  return new Set(
+    present.flatMap(({ uuid, restoredFrom }) => [uuid, restoredFrom?.indexUuid ?? uuid]),
+  );
 }
 
 function tokenOf({ repository, id }: CatalogEntry): string {

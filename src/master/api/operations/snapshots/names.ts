@@ -3,6 +3,7 @@ import { invalidField, MasterError } from "../../../../common/base/errors.js";
 import { globOf } from "../../../../common/base/glob.js";
 import { shortened } from "../../../../common/base/text.js";
 import { nameBytesMax, patternsCountMax } from "./limits.js";
+import { listed } from "../../words.js";
 
 /** The result continues a sentence that begins with "the name". */
 export function nameProblem(name: string): string | undefined {
@@ -23,6 +24,10 @@ export function snapshotNameProblem(name: string): string | undefined {
 
 export function labelOf(repository: string, snapshot: string): string {
   return `[${repository}:${shortened(snapshot, nameBytesMax)}]`;
+}
+
+export function namesText(names: readonly string[]): string {
+  return listed(names.map((name) => `[${name}]`));
 }
 
 export function isPattern(name: string): boolean {

@@ -7,10 +7,10 @@ import type { SnapshotPolicyInfo__Output as PolicyInfo } from "../../../../commo
 import type { SnapshotPolicyRun__Output as PolicyRun } from "../../../../common/generated/quidditch/master/SnapshotPolicyRun.js";
 import type { HandlerRequest, ResponseOf } from "../../../../common/net/protocol/methods.js";
 import type { ClusterState } from "../../../../common/model/model.js";
-import type {
-  SnapshotPolicy,
-  TaskResult,
-  TaskStatus,
+import {
+  type SnapshotPolicy,
+  type TaskResult,
+  type TaskStatus,
 } from "../../../../common/model/snapshot-policy.js";
 import { policyNotFound } from "../../../state/snapshots/policy-runs.js";
 import { jobsOf } from "../../../state/snapshots/repository-use.js";
@@ -18,8 +18,9 @@ import { snapshotsGate } from "../../../state/snapshots/snapshot-values.js";
 import { selectAmong } from "./content.js";
 import { nameBytesMax } from "./limits.js";
 import { isPattern, selectByName } from "./names.js";
-import { requestedPolicy, specMessage } from "./policy-spec.js";
+import { requestedPolicy, specMessage, rejectAmbiguous } from "./policy-spec.js";
 import type { SnapshotCall } from "./snapshot-call.js";
+import { policyTimeMs } from "../../../state/snapshots/wall-times.js";
 
 /** As in OpenSearch, the repository and the indices need not exist yet. */
 export async function putSnapshotPolicy(
@@ -32,6 +33,7 @@ export async function putSnapshotPolicy(
     throw invalidField("if_seq_no", "a new policy has no sequence number; omit if_seq_no");
   }
   const policy = requestedPolicy(name, spec, call.deps.clock.wallMs());
+  rejectAmbiguous(policy, call.state.snapshotPolicies.get(name));
   // Rejects a malformed expression now, and not at the first run.
   await call.run(selectAmong({ indices: [...policy.indices], ignore_unavailable: true }, []));
   if (seqNo !== undefined) findPolicy(name, call.state);
@@ -53,7 +55,7 @@ export async function listSnapshotPolicies(
   const missing = unmatched.find((name) => !isPattern(name));
   if (missing !== undefined) throw rejectionError(policyNotFound(missing));
   const health = healthOf(call);
-  return { policies: await call.run(mapSteps(selected, (one) => policyInfo(one, state, health))) };
+  return { policies: await call.run(mapSteps(selected, (one) => policyInfo(one, call, health))) };
 }
 
 export async function enableSnapshotPolicy(
@@ -87,16 +89,19 @@ function healthOf({ deps }: SnapshotCall): readonly PolicyHealth[] {
 }
 
 function currentInfo(name: string, call: SnapshotCall): PolicyInfo {
-  return policyInfo(findPolicy(name, call.state), call.state, healthOf(call));
+  return policyInfo(findPolicy(name, call.state), call, healthOf(call));
 }
 
 function policyInfo(
   policy: SnapshotPolicy,
-  state: ClusterState,
+  { state, deps }: SnapshotCall,
   health: readonly PolicyHealth[],
 ): PolicyInfo {
   const { name, tasks } = policy;
-  const times = policyTimes(policy);
+  const times = policyTimes(
+    policy,
+    policyTimeMs(state, deps.clock.wallMs(), deps.controlPlane.nowMs()),
+  );
   const running = jobsOf(state, policy.repository).find(
     (job) => job.stage !== "deleting" && job.policy === name,
   );

@@ -8,22 +8,20 @@ import { timeZoneOf } from "../../../../common/dates/time-zones.js";
 import type { CronSchedule__Output as Cron } from "../../../../common/generated/quidditch/master/CronSchedule.js";
 import type { SnapshotPolicySpec__Output as Spec } from "../../../../common/generated/quidditch/master/SnapshotPolicySpec.js";
 import type { SnapshotRetention__Output as Retention } from "../../../../common/generated/quidditch/master/SnapshotRetention.js";
-import { object, string } from "../../../../common/model/codec.js";
-import type {
-  DeletionSchedule,
-  PolicySpec,
-  Schedule,
+import {
+  type DeletionSchedule,
+  type PolicySpec,
+  type Schedule,
+  durationsCodec,
 } from "../../../../common/model/snapshot-policy.js";
 import { plainAmount, timeForm } from "../../../../common/model/setting-values.js";
 import { defaultContent, expressionParts, optionsOfContent } from "./content.js";
 import { durationMsMax, nameBytesMax } from "./limits.js";
 import { nameProblem, requireFewPatterns } from "./names.js";
+import { ambiguousFields } from "../../../state/settings/ambiguous-times.js";
 
 /** Sunday at 03:30. */
 const weeklyTest = "30 3 * * 0";
-
-/** Responses repeat each duration in the unit of the request. */
-const durationsCodec = object({ creationLimit: string, deletionLimit: string, age: string });
 
 /** @throws MasterError */
 export function requestedPolicy(name: string, spec: Spec, nowMs: number): PolicySpec {
@@ -56,6 +54,15 @@ export function requestedPolicy(name: string, spec: Spec, nowMs: number): Policy
       age: deletion?.max_age ?? "",
     }),
   };
+}
+
+/** A client that repeats a stored value keeps working. @throws MasterError */
+export function rejectAmbiguous(policy: PolicySpec, stored: PolicySpec | undefined): void {
+  const known = stored === undefined ? [] : ambiguousFields(stored);
+  for (const { field, value, problem } of ambiguousFields(policy)) {
+    if (!known.some((one) => one.field === field && one.value === value))
+      throw invalid(field, problem);
+  }
 }
 
 function invalid(field: string, problem: string): MasterError {

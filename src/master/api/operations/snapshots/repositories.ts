@@ -16,13 +16,13 @@ export async function putRepository(
   call: SnapshotCall,
 ): Promise<ResponseOf<"PutRepository">> {
   call.requireFeature();
-  const { spec, warnings } = requestedRepository(request);
+  const { spec, warnings } = requestedRepository(request, call.state);
   const command = { kind: "repository.set", repository: spec } as const;
   // A request that the state rejects must leave no files.
   new CommandDraft(call).add(command);
   const options = { isRegistration: true, checksAllNodes: !request.skip_verification };
-  const nodeIds = await call.inTime(call.leader.verify(spec, options));
-  await call.write(command);
+  const { nodeIds, id } = await call.inTime(call.leader.verify(spec, options));
+  await call.write({ ...command, ...(id !== undefined && { id }) });
   return { node_ids: [...nodeIds], warnings };
 }
 
@@ -70,7 +70,7 @@ export async function verifyRepository(
 ): Promise<ResponseOf<"VerifyRepository">> {
   const repository = call.repository(name);
   const options = { isRegistration: false, checksAllNodes: true };
-  const nodeIds = await call.inTime(call.leader.verify(repository, options));
+  const { nodeIds } = await call.inTime(call.leader.verify(repository, options));
   return { node_ids: [...nodeIds], warnings: [] };
 }
 

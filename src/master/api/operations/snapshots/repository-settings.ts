@@ -1,11 +1,11 @@
 /** Checks the settings of a repository. No error repeats a value, because it can be a secret. */
 import { posix } from "node:path";
 
-import { MasterError } from "../../../../common/base/errors.js";
+import { MasterError, throwIfRejected } from "../../../../common/base/errors.js";
 import { ownValue } from "../../../../common/base/own-value.js";
 import type { HandlerRequest } from "../../../../common/net/protocol/methods.js";
 import type { RepositoryLocation } from "../../../../common/model/repository-location.js";
-import type { RepositorySpec } from "../../../../common/model/repository.js";
+import { type RepositorySpec, encryptionOf } from "../../../../common/model/repository.js";
 import {
   bytesOf,
   plainAmount,
@@ -14,8 +14,17 @@ import {
   timeForm,
   wordForm,
 } from "../../../../common/model/setting-values.js";
-import { durationMsMax, keepDeletedMsMin, settingLengthMax } from "./limits.js";
+import {
+  durationMsMax,
+  keepDeletedMsMin,
+  settingLengthMax,
+  uploadIntervalMsMax,
+  uploadIntervalMsMin,
+} from "./limits.js";
 import { nameProblem } from "./names.js";
+import { ambiguousUnitProblem, isNewlyAmbiguous } from "../../../state/settings/ambiguous-times.js";
+import type { ClusterState } from "../../../../common/model/model.js";
+import { upgradeNeeded } from "../../../state/versions.js";
 
 type Request = Pick<HandlerRequest<"PutRepository">, "name" | "type" | "settings">;
 
@@ -24,13 +33,20 @@ const commonKeys = [
   "max_snapshot_bytes_per_sec",
   "max_restore_bytes_per_sec",
   "keep_deleted_for",
+  "upload_interval",
   "compress",
   "chunk_size",
 ];
 
+const encryptionKeys = [
+  "server_side_encryption",
+  "server_side_encryption_type",
+  "server_side_encryption_kms_key_id",
+];
+
 const keysByType: ReadonlyMap<string, readonly string[]> = new Map([
   ["fs", ["location", ...commonKeys]],
-  ["s3", ["bucket", "base_path", "client", "storage_class", ...commonKeys]],
+  ["s3", ["bucket", "base_path", "client", "storage_class", ...encryptionKeys, ...commonKeys]],
 ]);
 
 /** Settings that OpenSearch accepts in a request, and their replacements on a data node. */
@@ -88,8 +104,19 @@ const keepForm: SettingForm<number> = {
   },
 };
 
+const intervalForm: SettingForm<number> = {
+  allowed: `a time from [1s] to [${String(uploadIntervalMsMax / 60_000)}m]`,
+  parse: (text) => {
+    const ms = timeForm(uploadIntervalMsMax).parse(text) ?? 0;
+    return ms >= uploadIntervalMsMin ? ms : undefined;
+  },
+};
+
 /** @throws MasterError */
-export function requestedRepository(request: Request): {
+export function requestedRepository(
+  request: Request,
+  state: ClusterState,
+): {
   readonly spec: RepositorySpec;
   readonly warnings: string[];
 } {
@@ -99,6 +126,13 @@ export function requestedRepository(request: Request): {
     throw new MasterError("repository_failed", `the name of a repository ${problem}`);
   }
   requireKnownKeys(request);
+  const keepKey = "keep_deleted_for";
+  if (isNewlyAmbiguous(settings[keepKey], state.repositories.get(name)?.settings[keepKey]))
+    throw new MasterError(
+      "invalid_argument",
+      `[${name}] setting [${keepKey}] ${ambiguousUnitProblem}`,
+    );
+  checkUploads(request, state);
   const spec = {
     name,
     location: locationOf(request),
@@ -117,6 +151,25 @@ export function requestedRepository(request: Request): {
     warnings.push("[chunk_size] has no effect: the data nodes choose the size of objects");
   }
   return { spec, warnings };
+}
+
+/** The state keeps these settings only as text, which older masters would ignore. */
+function checkUploads(request: Request, state: ClusterState): void {
+  read(request, "upload_interval", intervalForm);
+  read(request, "server_side_encryption", switchForm);
+  read(request, "server_side_encryption_type", wordForm("aes256", "aws:kms", "bucket_default"));
+  read(
+    request,
+    "server_side_encryption_kms_key_id",
+    patternForm(/^[!-~]+$/, "the ID or ARN of a key"),
+  );
+  const { encryption, kmsKeyId } = encryptionOf(request.settings);
+  if (kmsKeyId !== undefined && encryption !== "aws:kms") {
+    const text = `[${request.name}] a KMS key needs [server_side_encryption_type]; set it to [aws:kms]`;
+    throw new MasterError("repository_failed", text);
+  }
+  const key = ["upload_interval", ...encryptionKeys].find((one) => request.settings[one]);
+  if (key !== undefined) throwIfRejected(upgradeNeeded(state, "repositoryIds", `setting [${key}]`));
 }
 
 function requireKnownKeys({ name, type, settings }: Request): void {

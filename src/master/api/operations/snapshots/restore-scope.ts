@@ -1,7 +1,7 @@
 /** Finds the indices of a restore, and the snapshots that can provide them. It reads no objects. */
 import { errorText, hasErrorCode, MasterError } from "../../../../common/base/errors.js";
 import type { Steps } from "../../../../common/base/steps.js";
-import type { ListedSnapshot } from "../../../leader/controller.js";
+import type { ListedSnapshot, RecordHistory } from "../../../leader/controller.js";
 import type { HandlerRequest } from "../../../../common/net/protocol/methods.js";
 import { type CatalogEntry, findRestorable } from "./catalog.js";
 import { expressionParts, selectAmong } from "./content.js";
@@ -17,33 +17,34 @@ export interface RestoreScope {
   readonly uuids: ReadonlyMap<string, string>;
 }
 
+/** Returns the range in which the snapshot has ended according to the records. */
+export type RecordedEnd = (snapshot: ListedSnapshot) => ReturnType<RecordHistory["timesOf"]>;
+
 /** @throws MasterError */
 export function* restoreScope(
   request: Request,
   entries: readonly CatalogEntry[],
   moment: Moment | undefined,
-  ownUuid: string,
+  { ownUuid, endOf }: { readonly ownUuid: string; readonly endOf: RecordedEnd },
 ): Steps<RestoreScope> {
   const allowed = entries.filter(({ clusterUuid }) =>
     ["", clusterUuid].includes(request.cluster_uuid),
   );
   const candidates =
     request.snapshot === ""
-      ? snapshotsBefore(moment, request, allowed)
+      ? snapshotsBefore(moment, request, allowed, endOf)
       : [namedSnapshot(request, allowed, ownUuid)];
   const scopes = new Map<string, RestoreScope>();
   for (const [uuid, snapshots] of Map.groupBy(candidates, ({ clusterUuid }) => clusterUuid)) {
     scopes.set(uuid, { snapshots, uuids: yield* selectIndices(request, snapshots) });
   }
-  const scope = chooseCluster(scopes, ownUuid);
-  // Only this step rejects a missing name, because another cluster could have had the index.
-  if (!request.ignore_unavailable) yield* requireNames(request, scope);
-  return scope;
+  return chooseCluster(scopes, ownUuid);
 }
 
-function* requireNames(request: Request, { snapshots }: RestoreScope): Steps<void> {
+/** Rejects a missing name. Call it for the chosen cluster, because another could have had it. */
+export function* requireNames(request: Request, names: Iterable<string>): Steps<void> {
   try {
-    yield* selectAmong(request, yield* namesIn(snapshots));
+    if (!request.ignore_unavailable) yield* selectAmong(request, names);
   } catch (thrown) {
     // Clients of OpenSearch name a snapshot, and expect the usual error.
     if (request.snapshot !== "" || !hasErrorCode(thrown, "index_not_found")) throw thrown;
@@ -68,12 +69,16 @@ function snapshotsBefore(
   moment: Moment | undefined,
   { repository, cluster_uuid: cluster }: Request,
   entries: readonly CatalogEntry[],
+  endOf: RecordedEnd,
 ): ListedSnapshot[] {
   const usable = entries
     .filter((entry) => entry.kind === "finished")
     .filter(({ result }) => result !== "FAILED");
   const untilMs = typeof moment === "number" ? moment : Infinity;
-  const earlier = usable.filter(({ startedAtMs }) => startedAtMs <= untilMs);
+  // One of these clocks can have been ahead.
+  const earlier = usable.filter(
+    (one) => Math.min(one.startedAtMs, one.firstMarkMs, endOf(one).toMs) <= untilMs,
+  );
   if (earlier.length > 0) return earlier.reverse();
   const [oldest] = usable;
   const unreadable = entries.find((entry) => entry.kind === "unreadable");
@@ -85,7 +90,7 @@ function snapshotsBefore(
   throw new MasterError("restore_rejected", `[${repository}] has no snapshot ${owner}${rest}`);
 }
 
-function* namesIn(snapshots: readonly ListedSnapshot[]): Steps<ReadonlySet<string>> {
+export function* namesIn(snapshots: readonly ListedSnapshot[]): Steps<ReadonlySet<string>> {
   const names = new Set<string>();
   for (const { indices } of snapshots) {
     for (const { name } of indices) names.add(name);

@@ -2,14 +2,16 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { invalidField, MasterError } from "../../../../common/base/errors.js";
-import type { ListedIndex, ListedSnapshot } from "../../../leader/controller.js";
+import type { ListedIndex, ListedSnapshot, Coverage } from "../../../leader/controller.js";
 import type { HandlerRequest } from "../../../../common/net/protocol/methods.js";
 import type { StateLine } from "../../../../common/repository/manifest.js";
 import type { IndexMetadata } from "../../../../common/model/model.js";
 import { coverageWarnings, type Moment, timeText } from "./moments.js";
-import { labelOf } from "./names.js";
-import type { RestoreScope } from "./restore-scope.js";
+import { labelOf, namesText } from "./names.js";
 import type { SnapshotCall } from "./snapshot-call.js";
+import type { RestorePlan } from "./restore-plan.js";
+import { clockSkewMs } from "./limits.js";
+import { expressionParts, selectAmong } from "./content.js";
 
 type Request = HandlerRequest<"RestoreSnapshot">;
 
@@ -22,44 +24,89 @@ export interface IndexSource {
 
 export class RestoreSources {
   readonly warnings: string[] = [];
+  /** Each index can have one, so they must not displace the other warnings. */
+  readonly logWarnings: string[] = [];
   readonly #request: Request;
   readonly #moment: Moment | undefined;
   readonly #call: SnapshotCall;
-  /** The first restorable time of each index whose snapshots are after the moment. */
+  readonly #plan: RestorePlan;
+  /** By UUID: the first restorable time of each index whose snapshots are after the moment. */
   readonly #tooNew = new Map<string, number>();
 
-  constructor(request: Request, moment: Moment | undefined, call: SnapshotCall) {
+  constructor(request: Request, moment: Moment | undefined, plan: RestorePlan, call: SnapshotCall) {
+    this.#plan = plan;
     this.#request = request;
     this.#moment = moment;
     this.#call = call;
   }
 
   /** Takes each index from its newest complete snapshot before the moment. @throws MasterError */
-  async readIndices({ snapshots, uuids }: RestoreScope): Promise<IndexSource[]> {
-    const pending = new Map(uuids);
+  async readIndices(): Promise<IndexSource[]> {
+    const pending = new Map([...this.#plan.uuids].map(([name, uuid]) => [uuid, name]));
     const sources: IndexSource[] = [];
-    for (const snapshot of snapshots) {
+    for (const snapshot of this.#plan.snapshots) {
       if (pending.size === 0) break;
       const complete = snapshot.indices.filter(
-        ({ name, uuid, isComplete }) => isComplete && pending.get(name) === uuid,
+        ({ name, uuid, isComplete }) =>
+          isComplete &&
+          pending.has(uuid) &&
+          (pending.get(uuid) === name || this.#plan.recorded.has(uuid)),
       );
       if (complete.length === 0) continue;
       for (const source of await this.#read(snapshot, await this.#covered(snapshot, complete))) {
-        this.#compareWithCurrent(source.index);
-        pending.delete(source.index.name);
-        sources.push(source);
+        pending.delete(source.index.uuid);
+        sources.push({ ...source, index: this.#metadataOf(source.index) });
       }
     }
-    for (const name of pending.keys()) this.#skipOrReject(name);
+    for (const [uuid, name] of pending) this.#skipOrReject(name, uuid);
+    await this.#warnOfNewIndices();
     return sources;
   }
 
-  async readGlobalState({ snapshots }: RestoreScope): Promise<StateLine[]> {
+  async readGlobalState(): Promise<readonly StateLine[]> {
+    const { snapshots, record } = this.#plan;
+    if (record?.globalState !== undefined) return record.globalState;
     const snapshot = snapshots.find(({ includesGlobalState }) => includesGlobalState);
-    if (snapshot !== undefined)
-      return await this.#readState(snapshot, ({ kind }) => kind !== "index");
-    this.warnings.push("the snapshot has no global state, so only indices are restored");
-    return [];
+    if (snapshot === undefined) {
+      this.warnings.push("the snapshot has no global state, so only indices are restored");
+      return [];
+    }
+    if (this.#moment !== undefined) {
+      this.warnings.push(
+        `the templates, snapshot and lifecycle policies, and settings are from ${timeText(snapshot.endedAtMs)}; ` +
+          "repeat any later changes, such as a longer retention",
+      );
+    }
+    return await this.#readState(snapshot, ({ kind }) => kind !== "index");
+  }
+
+  /** A record from before the first assignment of the index does not know its engine yet. */
+  #metadataOf(stored: IndexMetadata): IndexMetadata {
+    const recorded = this.#plan.recorded.get(stored.uuid);
+    if (recorded === undefined) {
+      this.#compareWithCurrent(stored);
+      return stored;
+    }
+    const { engineKind, formats } = recorded.engineKind === undefined ? stored : recorded;
+    return { ...recorded, engineKind, formats };
+  }
+
+  /** Without a record, only the running cluster can show that the snapshots lack an index. */
+  async #warnOfNewIndices(): Promise<void> {
+    const { record, uuids, snapshots } = this.#plan;
+    const [call, moment] = [this.#call, this.#moment];
+    if (record !== undefined || moment === undefined || this.#request.snapshot !== "") return;
+    if (snapshots[0]?.clusterUuid !== call.clusterUuid) return;
+    const { indices } = call.state;
+    const names = await call.run(
+      selectAmong({ ...this.#request, ignore_unavailable: true }, indices.keys()),
+    );
+    const untilMs = moment === "latest" ? Infinity : moment;
+    const missing = names.filter(
+      (name) => !uuids.has(name) && (indices.get(name)?.createdAtMs ?? 0) <= untilMs,
+    );
+    if (missing.length > 0)
+      this.warnings.push(`omitted ${namesText(missing)}, which had no snapshot at that time`);
   }
 
   /** Returns the UUIDs of the indices that the snapshot can restore to the moment. */
@@ -76,18 +123,28 @@ export class RestoreSources {
     for (const { name, uuid } of indices) {
       const coverage = coverages.get(uuid);
       if (coverage === undefined) continue;
-      if (moment !== "latest" && moment < coverage.fromMs) {
-        this.#tooNew.set(name, coverage.fromMs);
+      const fromMs = this.#firstMomentOf(snapshot, uuid, coverage);
+      if (moment !== "latest" && moment < fromMs) {
+        this.#tooNew.set(uuid, fromMs);
       } else {
         const warnings = coverageWarnings(name, coverage, moment, requestedAtMs);
         if (warnings.length > 0 && (call.state.indices.get(name)?.uuid ?? uuid) !== uuid) {
           warnings.push(`the snapshot has an earlier index [${name}], not the current one`);
         }
-        this.warnings.push(...warnings);
+        this.logWarnings.push(...warnings);
         covered.add(uuid);
       }
     }
     return covered;
+  }
+
+  /** The records correct the time of a mark that was taken on a wrong clock. */
+  #firstMomentOf(snapshot: ListedSnapshot, uuid: string, { fromMs, earliestMs }: Coverage): number {
+    const markMs = this.#plan.recorded.has(uuid) ? earliestMs : fromMs;
+    const end = this.#plan.endOf(snapshot);
+    const wasBehind = markMs > 0 && Math.max(markMs, snapshot.endedAtMs) < end.fromMs - clockSkewMs;
+    if (wasBehind) return end.toMs === Infinity ? end.fromMs : end.toMs;
+    return markMs > end.toMs + clockSkewMs ? end.toMs : markMs;
   }
 
   async #read(snapshot: ListedSnapshot, uuids: ReadonlySet<string>): Promise<IndexSource[]> {
@@ -143,8 +200,18 @@ export class RestoreSources {
     throw invalidField("point_in_time", text);
   }
 
-  #skipOrReject(index: string): void {
-    const fromMs = this.#tooNew.get(index);
+  #skipOrReject(index: string, uuid: string): void {
+    const fromMs = this.#tooNew.get(uuid);
+    const lacksShard = this.#plan.snapshots.some(({ indices }) =>
+      indices.some((one) => one.uuid === uuid && !one.isComplete),
+    );
+    if (this.#plan.recorded.has(uuid) && !lacksShard) {
+      const text = `[${index}] had no complete upload at that time`;
+      if (expressionParts(this.#request.indices).includes(index))
+        throw new MasterError("restore_rejected", `${text}; use another time`, { index });
+      this.warnings.push(`${text}, so that index is not restored`);
+      return;
+    }
     if (fromMs !== undefined) {
       const text =
         `[point_in_time] is before the snapshot of [${index}]; ` +
@@ -153,7 +220,7 @@ export class RestoreSources {
     }
     const text = `the snapshot lacks a shard of index [${index}]`;
     if (!this.#request.partial) {
-      const advice = "use another snapshot, or skip that index with [partial]";
+      const advice = "use another snapshot, or skip that index with --partial or [partial]";
       throw new MasterError("restore_rejected", `${text}; ${advice}`, { index });
     }
     this.warnings.push(`${text}, so that index is not restored`);

@@ -2,7 +2,7 @@
 import { MasterError } from "../../../../common/base/errors.js";
 import { sortedBy } from "../../../../common/base/sorted.js";
 import type { Steps } from "../../../../common/base/steps.js";
-import { shellWord } from "../../../../common/base/text.js";
+import { shellWord, commandLine } from "../../../../common/base/text.js";
 import type { RestoredIndex__Output as RestoredIndex } from "../../../../common/generated/quidditch/master/RestoredIndex.js";
 import type { HandlerRequest, ResponseOf } from "../../../../common/net/protocol/methods.js";
 import type { IndexRestore } from "../../../state/commands/index-restore.js";
@@ -20,16 +20,17 @@ import { authorOf } from "../cluster-settings.js";
 import { providedNameKey } from "../indices.js";
 import { nextIndexCommand } from "../streams/next-index.js";
 import { streamTemplate } from "../streams/template.js";
-import { freshSnapshots, unreadableWarnings } from "./catalog.js";
 import { CommandDraft } from "./command-draft.js";
 import { addGlobalState } from "./global-state.js";
-import { momentOf } from "./moments.js";
+import { momentOf, timeText } from "./moments.js";
 import { type Renamer, renamerOf } from "./renaming.js";
-import { restoreScope } from "./restore-scope.js";
 import { type IndexSource, RestoreSources } from "./restore-sources.js";
 import { existingAliases, renamedAliases, warnOfSharedAliases } from "./restored-aliases.js";
 import { restoredSettings } from "./restored-settings.js";
 import type { SnapshotCall } from "./snapshot-call.js";
+import { type RestorePlan, restorePlan } from "./restore-plan.js";
+import { isAnchor } from "../../../leader/controller.js";
+import { missingRepositories, type Registrations, verified } from "./restored-repositories.js";
 
 type Request = HandlerRequest<"RestoreSnapshot">;
 /** By the name of the new index. */
@@ -41,29 +42,53 @@ export async function restoreSnapshot(
 ): Promise<ResponseOf<"RestoreSnapshot">> {
   const rename = renamerOf("rename", request.rename_pattern, request.rename_replacement);
   const moment = momentOf(request.point_in_time, call.deps.clock.wallMs());
-  const entries = await freshSnapshots(request.repository, call);
-  const scope = await call.run(restoreScope(request, entries, moment, call.clusterUuid));
-  const sources = new RestoreSources(request, moment, call);
-  const indices = await sources.readIndices(scope);
-  const globalState = request.include_global_state ? await sources.readGlobalState(scope) : [];
+  const plan = await restorePlan(request, moment, call);
+  const sources = new RestoreSources(request, moment, plan, call);
+  const indices = await sources.readIndices();
+  const globalState = request.include_global_state ? await sources.readGlobalState() : [];
   const targets = await call.run(targetsOf(indices, rename));
-
-  const draft = new CommandDraft(call);
-  if (request.snapshot === "") draft.warn(unreadableWarnings(entries));
-  if (request.dry_run) await call.run(assumeRollovers(draft, targets, call.deps.clock.wallMs()));
-  await call.run(addIndices(draft, targets, request, call.checkedVersion));
-  const author = authorOf("", call.context);
-  const skipsPolicies = request.skip_policies ?? false;
-  await call.run(addGlobalState(draft, globalState, { author, skipsPolicies }));
-  draft.warn(sources.warnings);
-  await call.run(warnOfStreams(draft, targets));
-
+  const prepare = async (registrations: Registrations): Promise<CommandDraft> => {
+    const draft = new CommandDraft(call);
+    draft.warn([...plan.warnings, ...sources.warnings, ...registrations.warnings]);
+    if (request.dry_run) await call.run(assumeRollovers(draft, targets, call.deps.clock.wallMs()));
+    await call.run(addIndices(draft, targets, request, call.checkedVersion));
+    const options = {
+      author: authorOf("", call.context),
+      skipsPolicies: request.skip_policies ?? false,
+      registrations: registrations.commands,
+      command: globalStateCommand(request, plan),
+    };
+    await call.run(addGlobalState(draft, globalState, options));
+    await call.run(warnOfStreams(draft, targets, options.command));
+    draft.warn(sources.logWarnings);
+    return draft;
+  };
+  // A request that the state rejects must leave no files in the repositories that it registers.
+  const missing = missingRepositories(globalState, request, call.state);
+  const checked = await prepare(missing);
+  const isReady = request.dry_run || missing.commands.length === 0;
+  const draft = isReady ? checked : await prepare(await verified(missing, call));
   const uuids = request.dry_run ? new Map<string, string>() : await draft.commit();
+  const newest = indices.find(({ snapshot }) => !isAnchor(snapshot))?.snapshot;
   return {
-    snapshot: (indices[0]?.snapshot ?? scope.snapshots[0])?.name ?? "",
-    indices: restoredIndices(targets, uuids, draft.before),
+    snapshot: (newest ?? plan.snapshots.find((one) => !isAnchor(one)))?.name ?? "",
+    indices: restoredIndices(targets, uuids, draft),
     warnings: draft.warnings,
   };
+}
+
+/** Returns the command that restores only the global state of this request. */
+function globalStateCommand(
+  { repository, snapshot, point_in_time: moment }: Request,
+  plan: RestorePlan,
+): string {
+  const at = momentOf(moment, Infinity) ?? "latest";
+  const source =
+    snapshot === ""
+      ? commandLine`--at ${at === "latest" ? at : timeText(at)}`
+      : commandLine`--snapshot=${snapshot}`;
+  const place = commandLine`--repository=${repository} --cluster=${plan.snapshots[0]?.clusterUuid ?? ""}`;
+  return `quidditch-admin snapshot restore --all --without-indices ${source} ${place}`;
 }
 
 function* targetsOf(sources: readonly IndexSource[], rename: Renamer): Steps<Targets> {
@@ -128,6 +153,8 @@ function* addIndices(
     const { index } = source;
     const { settings, warnings } = restoredSettings(index, request, draft.before);
     draft.warn(warnings);
+    if (index.state === "closed" && request.snapshot === "" && targets.size > 1)
+      draft.warn([`[${index.name}] was closed, and is restored as an open index`]);
     const aliases =
       request.include_aliases === false
         ? yield* existingAliases(draft.before.indices.get(name))
@@ -163,7 +190,7 @@ function* addIndices(
   }
 }
 
-function* warnOfStreams(draft: CommandDraft, targets: Targets): Steps<void> {
+function* warnOfStreams(draft: CommandDraft, targets: Targets, command: string): Steps<void> {
   const streams = new Set<string>();
   for (const [name, { index }] of targets) {
     const { stream } = index;
@@ -175,7 +202,7 @@ function* warnOfStreams(draft: CommandDraft, targets: Targets): Steps<void> {
     if ((yield* streamTemplate(name, draft.state)) !== undefined) continue;
     draft.warn([
       `data stream [${name}] cannot roll over without its index template; store one, or ` +
-        "restore it with [include_global_state]",
+        `restore it with [include_global_state] or \`${command}\``,
     ]);
   }
 }
@@ -208,8 +235,12 @@ function engineKindFor(index: IndexMetadata, { nodes }: ClusterState): string {
 function restoredIndices(
   targets: Targets,
   uuids: ReadonlyMap<string, string>,
-  before: ClusterState,
+  { before, state }: CommandDraft,
 ): RestoredIndex[] {
+  const isFinal = (name: string): boolean => {
+    const tombstone = state.tombstones.get(before.indices.get(name)?.uuid ?? "");
+    return tombstone !== undefined && tombstone.kept === undefined;
+  };
   return [...targets].map(([name, { index, snapshot, docsCount }]) => ({
     name,
     uuid: uuids.get(name) ?? "",
@@ -220,5 +251,6 @@ function restoredIndices(
     existing_state: before.indices.get(name)?.state ?? "",
     snapshot_ended_at_ms: snapshot.endedAtMs,
     writing_stream: writingStream(name, before),
+    ...(isFinal(name) && { is_replacement_final: true }),
   }));
 }

@@ -37,6 +37,7 @@ export function snapshotInfo(entry: CatalogEntry, call: SnapshotCall): SnapshotI
     ...noSizes,
     failures: [],
     shards: [],
+    absent_indices: {},
   };
   if (entry.kind === "unreadable") return { ...info, reason: entry.reason };
   return {
@@ -45,6 +46,7 @@ export function snapshotInfo(entry: CatalogEntry, call: SnapshotCall): SnapshotI
     include_global_state: entry.includesGlobalState,
     metadata_json: entry.metadataJson,
     policy: entry.policy ?? "",
+    ...(entry.isArchive && { is_archive: true }),
     ...(entry.kind === "finished" ? resultOf(entry) : progressOf(entry, call)),
   };
 }

@@ -1,0 +1,48 @@
+/** Findings about stored times and schedules that a request can no longer set. */
+import type { ClusterState } from "../../../common/model/model.js";
+import { clusterSettings } from "../../../common/model/settings-table.js";
+import {
+  ambiguousUnitProblem,
+  hasAmbiguousUnit,
+  ambiguousFields,
+} from "../../state/settings/ambiguous-times.js";
+import { type Finding, newFinding } from "../../../common/base/finding.js";
+
+export function retentionFindings({
+  settings,
+  repositories,
+  snapshotPolicies,
+}: ClusterState): Finding[] {
+  const { key } = clusterSettings.keepDeleted;
+  const ofCluster = hasAmbiguousUnit(settings[key])
+    ? [finding(key, `The setting ${key} ${ambiguousUnitProblem}`, "settings history")]
+    : [];
+  const ofRepositories = repositories
+    .sortedValues()
+    .filter((repository) => hasAmbiguousUnit(repository.settings["keep_deleted_for"]))
+    .map(({ name }) =>
+      finding(
+        name,
+        `The setting keep_deleted_for of repository ${name} ${ambiguousUnitProblem}`,
+        "snapshot status",
+      ),
+    );
+  const ofPolicies = snapshotPolicies.sortedValues().flatMap((policy) => {
+    const [first] = ambiguousFields(policy);
+    if (first === undefined) return [];
+    const text = `The field ${first.field} of snapshot policy ${policy.name} ${first.problem}`;
+    return finding(policy.name, text, "snapshot status");
+  });
+  return [...ofCluster, ...ofRepositories, ...ofPolicies];
+}
+
+function finding(subject: string, text: string, command: string): Finding {
+  return newFinding("ambiguous_retention", {
+    subjects: [subject],
+    text,
+    consequences: ["Data can be deleted far earlier than intended"],
+    advice:
+      "Set the intended value with `settings set`, `snapshot register --set` or `snapshot schedule`",
+    commands: [command],
+  });
+}
