@@ -49,6 +49,8 @@ it.each([
   ["protect s3://id:hidden@bucket/path", /^(?!.*hidden).*s3\.keys_file/],
   ["protect /mnt --set location=/srv", /already has this setting/],
   ["protect /mnt --keep 14", /with a unit/],
+  ["protect /mnt --keep 90M", /write months and years in days/],
+  ["restore books --at latest --without-indices", /needs --all/],
   ["schedule nightly", /hourly, daily, weekly/],
   ["create first --policy backups", /--policy takes no/],
 ])("rejects 'snapshot %s'", (line, message) => {
@@ -177,4 +179,80 @@ it.each([
   const context = { clock: new VirtualClock(), terminal, client };
   await invocation.run(context as unknown as CommandContext);
   expect([...terminal.stdout, ...terminal.stderr].join()).toContain(advice);
+});
+
+/** Runs a command with fixed responses. Returns its output, with a line for each real change. */
+async function outputOf(words: string, responses: Record<string, object>): Promise<string> {
+  const terminal = new RecordedTerminal();
+  const change = (method: string, request: { dry_run?: true }): unknown => {
+    if (request.dry_run === undefined) terminal.stderr.push(`CHANGE ${method}`);
+    return responses[method] ?? {};
+  };
+  const read = (method: string): Promise<unknown> => Promise.resolve(responses[method]);
+  const invocation = parseAdminArguments(words.split(" "));
+  if (invocation.kind !== "command" || !invocation.isOnline) throw new Error("not a command");
+  const context = { clock: new VirtualClock(), terminal, client: { change, read } };
+  await invocation.run(context as unknown as CommandContext);
+  return [...terminal.stderr, ...terminal.stdout].join("\n");
+}
+
+it("says before a replacement that it is final, and promises no undelete", async () => {
+  const index = {
+    name: "books",
+    existing_state: "closed",
+    snapshot_ended_at_ms: 0,
+    is_replacement_final: true,
+  };
+  const text = await outputOf("snapshot restore books --at latest --replace --repository backups", {
+    RestoreSnapshot: { indices: [index], warnings: [] },
+    GetRestore: { is_finished: true, failed_shards: 0 },
+  });
+  expect(text).toMatch(/replacement is final.*CHANGE RestoreSnapshot/s);
+  expect(text).not.toContain("undelete");
+});
+
+it.each(["index delete books", "stream delete logs"])(
+  "says before '%s' that it is final",
+  async (words) => {
+    const withKeep = (value: string): Promise<string> =>
+      outputOf(words, {
+        GetClusterSettings: { settings: [{ key: "cluster.indices.keep_deleted_for", value }] },
+      });
+    expect(await withKeep("0")).toMatch(/deletion is final.*CHANGE Delete/s);
+    expect(await withKeep("1d")).not.toContain("final");
+  },
+);
+
+it.each([
+  ["delete archive", /only copy of audit, which a lifecycle policy has archived.*CHANGE/s],
+  ["delete first", /^CHANGE/],
+  ["delete first second", /only copy of gone, which this cluster does not have.*CHANGE/s],
+  ["remove-cluster old --accept-data-loss", /only copy of audit.*only copy of gone.*CHANGE/s],
+])("names the only copies that 'snapshot %s' deletes", async (words, expected) => {
+  const common = {
+    cluster_uuid: "old",
+    state: "SUCCESS",
+    started_at_ms: 0,
+    total_bytes: 0,
+    indices: [],
+    repository: "r",
+  };
+  const snapshots = [
+    { ...common, name: "archive", is_archive: true, absent_indices: { a: "audit" } },
+    { ...common, name: "first", absent_indices: { g: "gone" } },
+    { ...common, name: "second", absent_indices: { g: "gone" } },
+  ];
+  let callsCount = 0;
+  const responses = {
+    // `snapshot delete` first asks for the running snapshots.
+    get ListSnapshots() {
+      callsCount += 1;
+      return {
+        snapshots: words.startsWith("delete") && callsCount === 1 ? [] : snapshots,
+        warnings: [],
+      };
+    },
+    DeleteSnapshots: { names: ["one"] },
+  };
+  expect(await outputOf(`snapshot ${words} --repository r`, responses)).toMatch(expected);
 });

@@ -21,6 +21,8 @@ import {
   repositorySet,
   snapshotNode,
 } from "../../../support/state/snapshot-commands.js";
+import { retentionFindings } from "../../../../src/master/api/findings/retention-findings.js";
+import { wireRepository } from "../../../../src/master/leader/requests/snapshot-wire.js";
 
 const repository = "backups";
 let harness: GrpcHarness;
@@ -439,11 +441,39 @@ describe("a policy", () => {
     expect(await errorOf("ListSnapshotPolicies", { names: [name] })).toMatch(/^policy_not_found/);
   });
 
+  it("keeps its schedule if a tool repeats it", async () => {
+    const created = await harness.ok("PutSnapshotPolicy", { name, spec });
+    const repeated = await harness.ok("PutSnapshotPolicy", { name, spec });
+    expect(repeated).toEqual({ ...created, seq_no: created.seq_no + 1 });
+  });
+
+  it("keeps an ambiguous value that is stored, and gets a finding", async () => {
+    const schedule = { cron: "0 2 * * ? *", timeZone: "UTC" };
+    const sourceJson = JSON.stringify({ creationLimit: "", deletionLimit: "", age: "6M" });
+    const deletion = { ...schedule, countMin: 1, ageMsMax: 360_000 };
+    harness.controlPlane.commit(
+      policySet({ name, repository, creation: schedule, deletion, sourceJson }),
+    );
+    const [stored] = (await harness.ok("ListSnapshotPolicies", {})).policies;
+    await harness.ok("PutSnapshotPolicy", { name, spec: { ...stored?.spec, description: "new" } });
+    expect(state().snapshotPolicies.get(name)?.deletion).toMatchObject(deletion);
+    expect(retentionFindings(state())).toMatchObject([
+      { kind: "ambiguous_retention", subjects: [name] },
+    ]);
+  });
+
   it.each([
     [{ repository: "" }, "[repository]"],
     [{ creation: null }, "[creation]"],
     [{ creation: { expression: "0 0 30 2 *" } }, "[creation.schedule]"],
     [{ creation: { ...creation, timezone: "Mars" } }, "[creation.schedule.timezone]"],
+    [
+      { creation: { expression: "0 2 * * ? *" } },
+      "[creation.schedule] of the policy has more than five",
+    ],
+    [{ restore_test: { expression: "0 0 2 * * * *" } }, "[restore_test.schedule]"],
+    [{ deletion: { max_age: "6M" } }, "ambiguous unit [M]"],
+    [{ deletion: { max_age: "6 M" } }, "ambiguous unit [M]"],
     [{ creation_time_limit: "soon" }, "[creation.time_limit]"],
     [{ date_format: "yyyy/MM" }, "[date_format]"],
     [{ deletion: {} }, "[deletion.condition]"],
@@ -454,4 +484,36 @@ describe("a policy", () => {
     const request = { name, spec: { ...spec, ...given } };
     expect(await errorOf("PutSnapshotPolicy", request)).toContain(expected);
   });
+});
+
+it("rejects the unit M in a new keep_deleted_for, and reports a stored one", async () => {
+  const key = "cluster.indices.keep_deleted_for";
+  const ofCluster = { changes: [{ key, value: "6M" }] };
+  const settings = { location: "backups", keep_deleted_for: "12M" };
+  const ofRepository = { name: repository, type: "fs", settings };
+  expect(await errorOf("UpdateClusterSettings", ofCluster)).toMatch(
+    /^invalid_argument.*unit \[M\]/,
+  );
+  expect(await errorOf("PutRepository", ofRepository)).toMatch(/^invalid_argument.*unit \[M\]/);
+  harness.controlPlane.commit({ kind: "cluster.settings", changes: { [key]: "6M" } });
+  harness.controlPlane.commit(repositorySet({ name: repository, settings }));
+  await harness.ok("UpdateClusterSettings", ofCluster);
+  await harness.ok("PutRepository", ofRepository);
+  expect(retentionFindings(state()).flatMap(({ subjects }) => subjects)).toEqual([key, repository]);
+});
+
+it.each([
+  [{ server_side_encryption: "true" }, { server_side_encryption: "AES256" }],
+  [
+    { server_side_encryption_type: "aws:kms", server_side_encryption_kms_key_id: "alias/search" },
+    { server_side_encryption: "aws:kms", kms_key_id: "alias/search" },
+  ],
+  [{ upload_interval: "5m" }, { upload_interval_ms: 300_000 }],
+])("passes the settings %j to the nodes", async (given, expected) => {
+  await harness.ok("PutRepository", {
+    name: "s3",
+    type: "s3",
+    settings: { bucket: "bucket", ...given },
+  });
+  expect(state().repositories.sortedValues().map(wireRepository).at(-1)).toMatchObject(expected);
 });

@@ -69,7 +69,11 @@ function factsWith(changes: Changes): Parameters<typeof snapshotFindings>[0] {
       ["new", { createdAtMs: ago(29) }],
     ]),
   } as unknown as ClusterState;
-  return { state, nowMs, snapshots: { repositories: [repository], policies: [health] } };
+  return {
+    state,
+    nowMs,
+    snapshots: { repositories: [repository], policies: [health], wallMs: nowMs, policyMs: nowMs },
+  };
 }
 
 const unreadable = [{ id: "-id", name: "first", clusterUuid: "", reason: "" }];
@@ -81,8 +85,13 @@ it.each<[string, Changes]>([
   ["snapshot_overdue", { health: { snapshotDueAtMs: ago(81) } }],
   ["snapshot_policy_stopped", { health: { isEnabled: false, restorableAtMs: ago(21) } }],
   ["snapshot_deletion_failed", { tasks: { deletion: failed } }],
+  ["late_snapshot_deletion", { health: { announced: { names: ["old"], untilMs: nowMs } } }],
   ["indices_without_snapshot", { health: { unprotected: ["old"] } }],
   ["log_not_uploaded", { health: { restorableAtMs: ago(21) } }],
+  [
+    "log_not_uploaded",
+    { health: { restorableAtMs: ago(21), lagging: { indexName: "", reason: "" } } },
+  ],
   ["restore_test_failed", { tasks: { test: failed } }],
   ["restore_test_overdue", { health: { testDueAtMs: ago(25 * 60) } }],
 ])("reports %s as a warning with valid commands", (kind, changes) => {

@@ -70,7 +70,7 @@ it("attaches, explains, changes and removes a policy", async () => {
     total_managed_indices: 1,
   });
   expect((await ism("GET explain?size=0")).json).toEqual({ total_managed_indices: 1 });
-  const change = { policy_id: "two", state: "old", include: [{ state: "new" }] };
+  const change = { policy_id: "two", state: "old", include: [{ state: "new" }], is_safe: false };
   expect((await ism("POST change_policy/a*", change)).json).toMatchObject({ updated_indices: 1 });
   expect((await ism("POST change_policy/a*", change)).json).toMatchObject({ updated_indices: 0 });
   expect((await ism("POST remove/a*")).json).toMatchObject({

@@ -136,8 +136,9 @@ describe("a snapshot policy", () => {
     await site.run(site.leader.runPolicy(yearly.name));
     await site.idle();
     await site.cluster.propose(backingCreate(2));
-    await site.until(() => site.listed.length === 2);
-    expect(site.listed.map(({ result, indices }) => [result, indices.at(-1)?.name])).toEqual([
+    await site.until(() => site.anchors.length === 1);
+    const stored = [...site.listed, ...site.anchors];
+    expect(stored.map(({ result, indices }) => [result, indices.at(-1)?.name])).toEqual([
       ["SUCCESS", backing(1).name],
       ["SUCCESS", backing(2).name],
     ]);

@@ -58,6 +58,7 @@ it("retention keeps the last snapshot of an index that later snapshots lack", as
 });
 
 it("the test of an extra snapshot does not count for the whole policy", async () => {
+  site = await SnapshotCluster.open(23);
   const first = await runPolicy();
   await site.test(first);
   await site.createIndex("films");

@@ -8,6 +8,7 @@ import {
   SnapshotCluster,
   yearly,
 } from "../../../../support/repository/snapshot-cluster.js";
+import { assertDefined } from "../../../../../src/common/base/assert.js";
 
 let site: SnapshotCluster;
 beforeEach(async () => {
@@ -39,16 +40,19 @@ function damageChains(): void {
 
 describe("a registration", () => {
   it("checks each node, and leaves no test objects", async () => {
-    expect(await site.verify(backups)).toEqual(["n1", "n2"]);
+    const { nodeIds, id } = await site.verify(backups);
+    expect(nodeIds).toEqual(["n1", "n2"]);
     site.fails = ({ nodeId }) => nodeId === "n1";
     await expect(site.verify(backups)).rejects.toThrow(/node \[n1\].*broken/);
-    expect(site.keys("")).toEqual([`${site.state.clusterUuid}/format`]);
+    expect(site.keys("")).toEqual(
+      ["format", `id/${id}`].map((key) => `${site.state.clusterUuid}/${key}`),
+    );
   });
 
   it("accepts a second name for a location only if it is read-only", async () => {
     const twin = { ...backups, name: "twin", location: { type: "fs", path: "link" } } as const;
     await expect(site.verify(twin)).rejects.toThrow("[backups] already writes");
-    expect(await site.verify({ ...twin, isReadOnly: true })).toHaveLength(2);
+    expect((await site.verify({ ...twin, isReadOnly: true })).nodeIds).toHaveLength(2);
   });
 
   it("reports a read-only location that has become empty", async () => {
@@ -68,7 +72,7 @@ describe("a registration", () => {
   it("starts again in an erased location", async () => {
     await site.take("old");
     site.store.objects.clear();
-    await site.verify(backups);
+    await site.register();
     expect(await site.test(await site.take("new"))).toBe("");
     expect(site.listed.map(({ name }) => name)).toEqual(["new"]);
   });
@@ -205,10 +209,13 @@ describe("a restore test", () => {
 
 describe("a policy", () => {
   it("creates, tests and deletes snapshots on its schedules", async () => {
-    const deletion = { ...eachMinute, countMin: 1, countMax: 2 };
+    const deletion = { ...eachMinute, countMin: 1, countMax: 3 };
     await setPolicy({ creation: eachMinute, deletion, test: eachMinute });
-    await site.until(() => site.state.snapshotPolicies.get("all")?.tasks.deletion.runsCount === 3);
-    expect(site.listed.map(({ number }) => number)).toEqual([2, 3]);
+    await site.until(
+      () => site.state.snapshotPolicies.get("all")?.tasks.deletion.runsCount === 4,
+      300_000,
+    );
+    expect(site.listed.map(({ number }) => number)).toEqual([2, 3, 4]);
     expect(site.listed[0]?.name).toMatch(/^all-[\d-]{10}t[\d:]{8}-[\da-f]{8}$/);
     const { test } = site.state.snapshotPolicies.get("all")?.tasks ?? {};
     expect(test).toMatchObject({ failuresCount: 0, lastSuccess: { detail: "restored 2 shards" } });
@@ -226,18 +233,23 @@ describe("a policy", () => {
     expect(creation?.lastFailure?.detail).toContain(text);
   });
 
-  it("keeps an idle cluster restorable without entries or requests", async () => {
+  it("keeps an idle cluster restorable without entries, and only checks the ID", async () => {
     await setPolicy();
     await runPolicy();
     await site.wait(10_000);
-    const before = [site.state.version, site.requestsCount];
+    const { version } = site.state;
+    site.requests.length = 0;
     await site.wait(200_000);
-    expect([site.state.version, site.requestsCount]).toEqual(before);
+    expect(site.state.version).toBe(version);
+    expect(
+      site.requests.filter(({ action, key }) => action !== "read" || !/format|\/id\//.test(key)),
+    ).toEqual([]);
     const [health] = site.leader.health().policies;
     expect(health?.restorableAtMs).toBeGreaterThan(site.cluster.clock.wallMs() - 70_000);
   });
 
-  it("takes extra snapshots of new indices, with a pause between them", async () => {
+  it("takes extra snapshots of new indices, with a pause between them, in format 1", async () => {
+    site = await SnapshotCluster.open(23);
     await setPolicy();
     await runPolicy();
     await site.cluster.propose({ kind: "index.state", name: "books", state: "closed" });
@@ -260,7 +272,7 @@ describe("a policy", () => {
     damageChains();
     await site.test(first);
     await site.wait(30_000);
-    const second = await site.newest();
+    const second = assertDefined(site.anchors.at(-1), "the chains are replaced");
     const { uuid } = site.cluster.plane.fixture.index("books");
     const nowMs = Math.floor(site.cluster.clock.wallMs());
     const old = (await site.run(site.leader.flush("backups", first, [uuid]))).get(uuid);

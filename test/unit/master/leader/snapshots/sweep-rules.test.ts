@@ -23,6 +23,7 @@ function swept(objects: Objects, founders: string[], restoring: string[] = []): 
     clusterUuid: "c",
     snapshots,
     chainFolders: founders.map((id) => `c/chains/i.0.${id}.r/`),
+    recordFolders: [],
     restoringIds: new Set(restoring),
     nowMs: 100,
     keepDeletedMs: 10,

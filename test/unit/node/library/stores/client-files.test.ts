@@ -19,6 +19,13 @@ it.each([
   ["a profile with comments", `# aws_access_key_id = old\n${profile.replace("ID", "ID ; new")}`],
   ["UTF-16 from Windows", Buffer.from(`\ufeff${profile.replaceAll("\n", "\r\n")}`, "utf16le")],
   ["a shell script", `export AWS_ACCESS_KEY_ID="ID"\nexport AWS_SECRET_ACCESS_KEY='${key}'`],
+  ["commands for cmd", `set "AWS_ACCESS_KEY_ID=ID"\r\nSET "AWS_SECRET_ACCESS_KEY=${key}"`],
+  ["PowerShell", `$Env:AWS_ACCESS_KEY_ID="ID";\n$Env:AWS_SECRET_ACCESS_KEY = '${key}' ;`],
+  [
+    "shell commands with semicolons",
+    `export AWS_ACCESS_KEY_ID=ID;\nexport AWS_SECRET_ACCESS_KEY=${key};`,
+  ],
+  ["lines of JSON", `  "AccessKeyId": "ID",\n  "SecretAccessKey": "${key}",`],
   ["text from a web page", `Access key:\u00a0“ID”\nSecret key: ${key}\u200b`],
   ["the CSV of the AWS console", `\ufeffAccess key ID,Secret access key\r\nID,${key}\r\n`],
   ["a spreadsheet", `sep=;\nUser;Access key ID;Secret access key\nme;"ID";"${key}"\n;;\n`],

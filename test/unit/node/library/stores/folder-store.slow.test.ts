@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
-import * as fs from "node:fs";
+import nodeFs, * as fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -19,6 +20,7 @@ import {
 } from "../../../../support/repository/store-contract.js";
 import { scratchDirectory } from "../../../../support/storage/scratch.js";
 import { VirtualClock } from "../../../../support/virtual-clock.js";
+import { folderStore } from "../../../../../src/node/library/stores/folder-store.js";
 
 async function registered(
   clock = new VirtualClock(),
@@ -38,6 +40,34 @@ async function expectAllToFail(store: SealedStore, folder: string, text: string)
 }
 
 describe("a repository in a folder", () => {
+  it("keeps nothing of a probe without a format", async () => {
+    const root = scratchDirectory();
+    const store = openStores({ folders: [root] }).find({ type: "fs", path: "." });
+    await store.write("c/probes/a/0", content, signal);
+    expect(await keysOf(store, "c/probes/a/")).toEqual(["c/probes/a/0"]);
+    await store.delete("c/probes/a/0", signal);
+    expect(fs.readdirSync(root)).toEqual([]);
+  });
+
+  it("lists the other entries if one disappears while NFS looks up their types", async () => {
+    const { root } = await registered();
+    const original = nodeFs.readdirSync;
+    const failing = (path: string, options?: object): string[] => {
+      if (options !== undefined) throw Object.assign(new Error("lstat"), { code: "ENOENT" });
+      return [...original(path), "deleted"];
+    };
+    const replace = (readdirSync: unknown): void => {
+      Object.assign(nodeFs, { readdirSync });
+      syncBuiltinESMExports();
+    };
+    const store = folderStore({ type: "fs", root, path: join(root, "r") });
+    replace(failing);
+    const listing = await store.list({ prefix: "c/", isShallow: false }, signal).finally(() => {
+      replace(original);
+    });
+    expect(listing.keys).toEqual(["c/format"]);
+  });
+
   it("must be inside path_repo", () => {
     const root = join(scratchDirectory(), "allowed");
     const stores = openStores({ folders: [`${root}/`] });

@@ -15,11 +15,13 @@ import {
   signal,
 } from "../../../../support/repository/store-contract.js";
 import { scratchDirectory } from "../../../../support/storage/scratch.js";
+import { NoResponseError } from "../../../../../src/common/repository/object-store.js";
 
 const location = { type: "s3", client: "default", bucket: "bucket", basePath: "" } as const;
 
 interface ScriptedServer {
   readonly endpoint: string;
+  readonly options: S3ClientOptions;
   readonly store: S3Store;
   readonly s3Clients: ReadonlyMap<string, S3ClientOptions>;
   readonly requests: readonly IncomingMessage[];
@@ -42,7 +44,7 @@ async function serve(...steps: RequestListener[]): Promise<ScriptedServer> {
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const options = { endpoint, region: "us-east-1", isPathStyle: true, credentials: { keysFile } };
   const store = new S3Store({ ...location, options, storageClass: "standard_ia" });
-  return { endpoint, store, requests, s3Clients: new Map([["default", options]]) };
+  return { endpoint, options, store, requests, s3Clients: new Map([["default", options]]) };
 }
 
 function reply(status: number, body = "", headers = {}): RequestListener {
@@ -67,7 +69,62 @@ describe("a repository in S3", () => {
     expect(Object.keys(headers).filter((name) => /md5|checksum/.test(name))).toEqual([
       "content-md5",
     ]);
-    expect(headers).toMatchObject({ "x-amz-storage-class": "STANDARD_IA" });
+  });
+
+  it("stores only large objects and probes in a class for rare access", async () => {
+    const { store, requests } = await serve(success);
+    await store.put("c/small", content, signal);
+    await store.put("c/large", Buffer.alloc(128 * 1024), signal);
+    await store.put("c/probes/a/0", content, signal);
+    const classes = requests.map(({ headers }) => headers["x-amz-storage-class"]);
+    expect(classes).toEqual([undefined, "STANDARD_IA", "STANDARD_IA"]);
+  });
+
+  it("sends the headers for encryption", async () => {
+    const { s3Clients, requests } = await serve(success);
+    const encrypted = { ...location, encryption: "aws:kms", kmsKeyId: "alias/search" };
+    await openStores({ s3Clients }).find(encrypted).write("c/a", content, signal);
+    expect(requests[0]?.headers).toMatchObject({
+      "x-amz-server-side-encryption": "aws:kms",
+      "x-amz-server-side-encryption-aws-kms-key-id": "alias/search",
+    });
+  });
+
+  it.each(["http", "https"])(
+    "reaches an %s server through the proxy of its setting",
+    async (scheme) => {
+      const seen: string[] = [];
+      const proxy = createServer((request, response) => {
+        seen.push(request.url ?? "");
+        response.writeHead(403).end();
+      }).on("connect", (request, socket) => {
+        seen.push(request.url ?? "");
+        socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
+      });
+      await once(proxy.listen(0, "127.0.0.1"), "listening");
+      onTestFinished(() => void proxy.close());
+      const server = await serve(success);
+      const options = {
+        ...server.options,
+        endpoint: server.endpoint.replace("http", scheme),
+        proxy: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+      };
+      const store = openStores({ s3Clients: new Map([["default", options]]) }).find(location);
+      await expect(store.read("c/a", signal)).rejects.toThrow("cannot read c/a");
+      expect([seen[0], server.requests]).toEqual([
+        expect.stringContaining(new URL(server.endpoint).host),
+        [],
+      ]);
+    },
+  );
+
+  it("names the bucket and the endpoint if the caller cannot wait longer", async () => {
+    const aborter = new AbortController();
+    const { s3Clients, endpoint } = await serve(() => {
+      aborter.abort(new NoResponseError(15_000));
+    });
+    const reading = openStores({ s3Clients }).find(location).read("c/a", aborter.signal);
+    await expect(reading).rejects.toThrow(`the bucket bucket at ${endpoint} has not responded`);
   });
 
   it("repeats a download that breaks off", async () => {
@@ -97,6 +154,13 @@ describe("a repository in S3", () => {
 
   it.each([
     [403, "allow s3:ListBucket", errorXml("AccessDenied")],
+    [
+      403,
+      "kms:GenerateDataKey and kms:Decrypt.*server_side_encryption_type",
+      errorXml("AccessDenied"),
+    ],
+    [400, "check the KMS key", errorXml("KMS.DisabledException")],
+    [400, "s3.region to the region", errorXml("IllegalLocationConstraintException")],
     [403, "s3.keys_file", errorXml("InvalidAccessKeyId")],
     [404, "create the bucket", errorXml("NoSuchBucket")],
     [404, "s3.endpoint", "hiddenId"],
