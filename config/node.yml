@@ -92,3 +92,6 @@
 
 # Certificates of the accepted CAs for the S3 server. Default: public CAs.
 #s3.ca_file: /etc/quidditch/s3-ca.crt
+
+# HTTP proxy for the requests to the S3 server. Default: none.
+#s3.proxy: http://proxy.example.org:3128
