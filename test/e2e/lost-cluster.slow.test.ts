@@ -10,10 +10,15 @@ import { hasSeaweed, seaweedMissingReason, startSeaweed } from "../support/repos
 import { scratchDirectory } from "../support/storage/scratch.js";
 
 let cluster: ProcessCluster | undefined;
-afterEach(() => cluster?.close());
+afterEach(closeCluster);
+
+async function closeCluster(): Promise<void> {
+  await cluster?.close();
+  cluster = undefined;
+}
 
 async function startCluster(flags: readonly string[]): Promise<ProcessCluster> {
-  await cluster?.close();
+  await closeCluster();
   cluster = await ProcessCluster.start(1, 0);
   await untilReady(await cluster.launch("n1", [...flags]));
   return cluster;
