@@ -1,4 +1,6 @@
 /** Implements `snapshot protect`, `snapshot schedule` and `snapshot unschedule`. */
+import { isDeepStrictEqual } from "node:util";
+
 import type { SnapshotPolicyInfo__Output } from "../../common/generated/quidditch/master/SnapshotPolicyInfo.js";
 import type { SnapshotPolicySpec } from "../../common/generated/quidditch/master/SnapshotPolicySpec.js";
 import { rejection } from "../connection/call-failures.js";
@@ -88,16 +90,22 @@ function putPolicy(
 ): Promise<Policy> {
   const { name, repository, cron, timezone, maxAge, indices } = options;
   const before = existing?.spec ?? defaults;
+  const creation = {
+    ...before.creation,
+    ...(cron !== undefined && { expression: cron }),
+    ...(timezone !== undefined && { timezone }),
+  };
+  // Deletions that ran with the snapshots continue to do so.
+  const stored = existing?.spec?.deletion;
+  const isJoined = stored && isDeepStrictEqual(stored.schedule, existing.spec?.creation);
+  const deletion = isJoined ? { ...stored, schedule: creation } : before.deletion;
   const spec = {
     ...before,
     repository,
     enabled: true,
-    creation: {
-      ...before.creation,
-      ...(cron !== undefined && { expression: cron }),
-      ...(timezone !== undefined && { timezone }),
-    },
-    ...(maxAge !== undefined && { deletion: { ...before.deletion, max_age: maxAge } }),
+    creation,
+    ...(deletion && { deletion }),
+    ...(maxAge !== undefined && { deletion: { ...deletion, max_age: maxAge } }),
     ...(indices.length > 0 && { content: { ...before.content, indices: [...indices] } }),
   };
   const condition = existing === undefined ? { create_only: true } : { if_seq_no: existing.seq_no };

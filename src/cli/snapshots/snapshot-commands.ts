@@ -72,8 +72,7 @@ export const snapshotCommands: readonly Command[] = [
     },
     summary: "Restore indices to a moment, or from a snapshot",
     details: [
-      "INDEX is a name or a pattern. An existing index changes only with --replace. Example:",
-      "'snapshot restore books --at 2026-03-14T09:30:00Z --as books-restored'",
+      "INDEX is a name or a pattern. Example: 'snapshot restore books --at latest --as books-restored'",
     ],
     read: restoreOptions,
     run: async (options, context) => (await import("./restore.js")).restore(options, context),

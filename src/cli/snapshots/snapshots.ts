@@ -34,7 +34,8 @@ export async function listSnapshots(
   const snapshots = all.filter(({ indices: stored }) =>
     indices.every((index) => [...stored, ...groupByStream(stored).keys()].some(globOf(index))),
   );
-  const none = hasRepository ? "no snapshots found" : noRepositoryText;
+  const hint = indices.length > 0 ? "\nA newer index can still be restored with --at" : "";
+  const none = hasRepository ? `no snapshots found${hint}` : noRepositoryText;
   show({ snapshots }, () => (snapshots.length === 0 ? [none] : snapshotTable(snapshots)), context);
 }
 

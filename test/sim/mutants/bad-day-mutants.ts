@@ -97,8 +97,8 @@ const ofOldBackups: readonly Bug[] = [
     name: "old-policy-deletes-snapshots",
     mode: "snapshots",
     file: "master/leader/snapshots/policy-runner.ts",
-    find: "this.#context.wallMs(), !this.#isHeld)",
-    replace: "this.#context.wallMs())",
+    find: "const mayDelete = !this.#isHeld && ",
+    replace: "const mayDelete = ",
     needs: "forgottenRetention",
   },
   {

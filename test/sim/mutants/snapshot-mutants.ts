@@ -107,7 +107,7 @@ const ofDeletions: readonly Bug[] = [
   {
     name: "cleanup-deletes-damaged-snapshot",
     file: "master/leader/snapshots/sweeper.ts",
-    find: "!finishedIds.includes(id)",
+    find: "!this.#finishedIds().includes(id)",
     replace: "true",
     foundBy: "listing",
     needs: "unreadableManifest",
@@ -194,7 +194,7 @@ const ofChains: readonly Bug[] = [
   {
     name: "restore-passes-its-moment",
     file: "node/library/snapshots/shard-restore.ts",
-    find: "entry.time_ms > untilMs",
+    find: "correctedMsOf(entry, corrections) > untilMs",
     replace: "false",
     foundBy: "restore",
   },
@@ -292,11 +292,11 @@ const ofRecords: readonly Bug[] = [
     needs: "lostCluster",
   },
   {
-    name: "whole-log-passes-its-moment",
+    name: "future-entry-ends-restore",
     file: "node/library/snapshots/shard-restore.ts",
-    find: "hasWholeLog && untilMs < timeMs",
-    replace: "false",
-    foundBy: "restore",
+    find: "correctedMsOf(entry, corrections) > untilMs",
+    replace: "entry.time_ms > untilMs",
+    foundBy: "moment",
     needs: "lostCluster",
   },
 ];

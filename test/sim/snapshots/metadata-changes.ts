@@ -87,10 +87,13 @@ export const metadataChanges: Readonly<Record<string, Action>> = {
 
 /** The time of the cluster state stays ahead afterwards. */
 export async function jumpClock({ home, random }: Stage, lastsMs: number): Promise<void> {
-  if (home.clockLeadMs !== 0) return;
-  home.clockLeadMs = pick(random, [20, 3000]) * minuteMs;
-  home.note(`the clock of the masters is ${home.clockLeadMs / 1000} s ahead`);
+  if (home.hasWrongClock) return;
+  const node = chance(random, 0.4) ? pick(random, home.nodes) : undefined;
+  const owner = node ?? home;
+  const name = node?.nodeId ?? "the masters";
+  owner.clockLeadMs = pick(random, [20, 3000]) * minuteMs;
+  home.note(`the clock of ${name} is ${owner.clockLeadMs / 1000} s ahead`);
   await home.wait(600 + lastsMs);
-  home.clockLeadMs = 0;
-  home.note("the clock of the masters is right");
+  owner.clockLeadMs = 0;
+  home.note(`the clock of ${name} is right`);
 }

@@ -51,7 +51,8 @@ export class Model {
     const shard = this.#shardIn(name);
     for (const { position, bytes } of batch.log) {
       const isKnown = shard.find({ position, runId: runAt(progress, position)?.id ?? "" });
-      if (!isKnown) shard.addEntry(decodeEntry(bytes).entry, progress);
+      if (!isKnown)
+        shard.addEntry(decodeEntry(bytes).entry, progress, this.#scene.cluster.clock.wallMs());
     }
     if (!isConsistent(progress) || shard.find(endMark(progress))) return;
     const root = shard.addRoot(progress, [...store.documents.values()]);

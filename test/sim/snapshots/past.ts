@@ -35,12 +35,12 @@ export class Past {
 
   /** A time that the status gives with an exception, or on a wrong clock, is no promise. */
   askStatus(): void {
-    const { cluster, state, clockLeadMs } = this.#home;
+    const { cluster, state, hasWrongClock } = this.#home;
     const { epoch } = cluster.plane.leader();
     if (epoch !== this.#leader.epoch) this.#leader = { epoch, sinceMs: this.#home.wallMs };
     const health = cluster.controller.leader().snapshots()?.health().policies[0];
     const atMs = health?.restorableAtMs;
-    if (clockLeadMs !== 0) this.#wrongAtMs = this.#home.wallMs;
+    if (hasWrongClock) this.#wrongAtMs = this.#home.wallMs;
     if (atMs === undefined || !health?.isEnabled || health.unprotected.length > 0) return;
     const isRight = this.#home.wallMs - this.#wrongAtMs > statusAgeMsMax;
     if (isRight && health.isKnown && state.repositories.sortedValues()[0]?.id !== undefined)

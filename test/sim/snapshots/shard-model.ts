@@ -8,6 +8,7 @@ import { endMark, type History, runAt } from "../../../src/node/library/replicat
 import { type LogEntry, storedDocument } from "../../../src/node/library/replication/messages.js";
 import { documentLinesOf } from "../../support/node-library/memory-engine.js";
 import type { Findings } from "../violation.js";
+import { minuteMs } from "./config.js";
 
 interface Place {
   readonly position: number;
@@ -19,6 +20,8 @@ export interface Point extends Place {
   readonly parent: Point | undefined;
   readonly term: number;
   readonly timeMs: number;
+  /** True if the entry has a later time. Only the next right one proves that it was wrong. */
+  readonly isAhead?: boolean;
   /** The changes since the parent. */
   readonly documents: readonly StoredDocument[];
 }
@@ -48,12 +51,20 @@ export class ShardModel {
   }
 
   /** `history` is that of the copy which has stored the entry. */
-  addEntry(entry: LogEntry, history: History): void {
+  addEntry(entry: LogEntry, history: History, nowMs: number): void {
     const { position } = entry.start;
     const before = this.find({ position, runId: runAt(history, position)?.id ?? "" });
     const parent = assertDefined(before, "an entry continues a known history");
+    const leadMs = minuteMs * Math.max(0, Math.round((entry.time_ms - nowMs) / minuteMs));
     const documents = entry.documents.map(storedDocument);
-    const point = { ...placeOf(entry), parent, term: entry.term, timeMs: entry.time_ms, documents };
+    const point = {
+      ...placeOf(entry),
+      parent,
+      term: entry.term,
+      timeMs: entry.time_ms - leadMs,
+      isAhead: leadMs > 0,
+      documents,
+    };
     this.#points.set(nameOf(point), point);
   }
 
@@ -89,7 +100,9 @@ export class ShardModel {
   /** Returns a write that was acknowledged before this time, and that `state` lacks. */
   lackedBy(state: Point, beforeMs: number): Point | undefined {
     const path = new Set(pathTo(state));
-    return this.#acknowledged.find((one) => one.wallMs < beforeMs && !path.has(one.point))?.point;
+    return this.#acknowledged.find(
+      (one) => one.wallMs < beforeMs && one.point.isAhead !== true && !path.has(one.point),
+    )?.point;
   }
 
   /** Returns `start` and its successors up to this time. */

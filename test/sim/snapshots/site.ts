@@ -53,6 +53,10 @@ export class Site<Config extends SiteConfig = SnapshotsConfig> extends Scene {
     this.#depose = this.#startMaster();
   }
 
+  get hasWrongClock(): boolean {
+    return [this, ...this.nodes].some(({ clockLeadMs }) => clockLeadMs !== 0);
+  }
+
   get wallMs(): number {
     return this.cluster.clock.wallMs();
   }

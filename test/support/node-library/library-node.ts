@@ -102,6 +102,8 @@ export class LibraryNode {
   load: HostLoad = idleMachine;
   /** Calls of this method do not reach the node. */
   refusedMethod: string | undefined;
+  /** The error of its wall clock. */
+  clockLeadMs = 0;
   diskMsMax: number;
   /** Added to the duration of each disk operation. */
   diskMsMin = 0;
@@ -194,7 +196,7 @@ export class LibraryNode {
     const lifetime = new ProcessLifetime(this.#cluster.clock);
     this.#lifetime = lifetime;
     this.#startsCount += 1;
-    const { clock } = lifetime;
+    const clock = { ...lifetime.clock, wallMs: () => lifetime.clock.wallMs() + this.clockLeadMs };
     const { nodeId, address, stores, onBatch } = this;
     const { tuning, hardware, labels = {}, logger = silentLogger } = this.#options;
     const clusterNetwork = this.#cluster.networkOf(nodeId);

@@ -138,6 +138,18 @@ export class SnapshotCluster {
     cluster.plane.setLeading(true);
   }
 
+  setNodeClocks(leadMs: number): void {
+    for (const node of this.nodes) node.clockLeadMs = leadMs;
+  }
+
+  async restartNodes(): Promise<void> {
+    for (const node of this.nodes) {
+      node.crash("power");
+      node.start().catch(() => undefined);
+    }
+    await this.wait(10_000);
+  }
+
   async createIndex(name: string): Promise<void> {
     await this.cluster.createIndex(name, 2, 0);
     await this.until(() => this.cluster.isComplete(name));

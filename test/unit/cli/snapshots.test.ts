@@ -185,7 +185,8 @@ it.each([
 async function outputOf(words: string, responses: Record<string, object>): Promise<string> {
   const terminal = new RecordedTerminal();
   const change = (method: string, request: { dry_run?: true }): unknown => {
-    if (request.dry_run === undefined) terminal.stderr.push(`CHANGE ${method}`);
+    if (request.dry_run === undefined)
+      terminal.stderr.push(`CHANGE ${method} ${JSON.stringify(request)}`);
     return responses[method] ?? {};
   };
   const read = (method: string): Promise<unknown> => Promise.resolve(responses[method]);
@@ -226,7 +227,7 @@ it.each(["index delete books", "stream delete logs"])(
 it.each([
   ["delete archive", /only copy of audit, which a lifecycle policy has archived.*CHANGE/s],
   ["delete first", /^CHANGE/],
-  ["delete first second", /only copy of gone, which this cluster does not have.*CHANGE/s],
+  ["delete first second", /only copy of gone; this cluster has no such index.*CHANGE/s],
   ["remove-cluster old --accept-data-loss", /only copy of audit.*only copy of gone.*CHANGE/s],
 ])("names the only copies that 'snapshot %s' deletes", async (words, expected) => {
   const common = {
@@ -255,4 +256,18 @@ it.each([
     DeleteSnapshots: { names: ["one"] },
   };
   expect(await outputOf(`snapshot ${words} --repository r`, responses)).toMatch(expected);
+});
+
+it.each([
+  ["0 2 * * ? *", false],
+  ["0 5 * * *", true],
+])("moves deletions at [%s] only if they ran with the snapshots", async (expression, stays) => {
+  const creation = { expression: "0 2 * * ? *", timezone: "UTC" };
+  const deletion = { schedule: { ...creation, expression }, max_age: "7d" };
+  const policy = { name: "backups", spec: { repository: "backups", creation, deletion } };
+  const text = await outputOf("snapshot schedule daily --repository backups", {
+    ListSnapshotPolicies: { policies: [policy] },
+    PutSnapshotPolicy: { name: "backups", spec: null, next_creation_at_ms: 0 },
+  });
+  expect(text.includes(expression)).toBe(stays);
 });

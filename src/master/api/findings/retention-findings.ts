@@ -15,7 +15,7 @@ export function retentionFindings({
 }: ClusterState): Finding[] {
   const { key } = clusterSettings.keepDeleted;
   const ofCluster = hasAmbiguousUnit(settings[key])
-    ? [finding(key, `The setting ${key} ${ambiguousUnitProblem}`, "settings history")]
+    ? [finding(key, `The setting ${key} ${ambiguousUnitProblem}`, "settings set")]
     : [];
   const ofRepositories = repositories
     .sortedValues()
@@ -24,25 +24,24 @@ export function retentionFindings({
       finding(
         name,
         `The setting keep_deleted_for of repository ${name} ${ambiguousUnitProblem}`,
-        "snapshot status",
+        "snapshot register --set",
       ),
     );
   const ofPolicies = snapshotPolicies.sortedValues().flatMap((policy) => {
     const [first] = ambiguousFields(policy);
     if (first === undefined) return [];
     const text = `The field ${first.field} of snapshot policy ${policy.name} ${first.problem}`;
-    return finding(policy.name, text, "snapshot status");
+    return finding(policy.name, text, "snapshot schedule");
   });
   return [...ofCluster, ...ofRepositories, ...ofPolicies];
 }
 
-function finding(subject: string, text: string, command: string): Finding {
+function finding(subject: string, text: string, remedy: string): Finding {
   return newFinding("ambiguous_retention", {
     subjects: [subject],
     text,
     consequences: ["Data can be deleted far earlier than intended"],
-    advice:
-      "Set the intended value with `settings set`, `snapshot register --set` or `snapshot schedule`",
-    commands: [command],
+    advice: `Set the intended value with \`${remedy}\``,
+    commands: [remedy === "settings set" ? "settings history" : "snapshot status"],
   });
 }

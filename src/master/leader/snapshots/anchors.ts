@@ -14,7 +14,8 @@ import { ManifestWriter, type RunParts } from "./manifest-writer.js";
 import type { IndexRef } from "./orders.js";
 import { canUpload, isStarting } from "./policy-indices.js";
 import { SnapshotRun } from "./snapshot-run.js";
-import { anchorIdPrefix, isAnchor } from "./stored-snapshots.js";
+import { anchorIdPrefix, isAnchor, restorableIndices } from "./stored-snapshots.js";
+import { lastResult } from "../../../common/base/last-result.js";
 
 interface Anchor {
   readonly run: SnapshotRun;
@@ -28,9 +29,16 @@ interface Anchor {
   isFinal: boolean;
 }
 
-export interface AnchorInput {
-  /** The indices of the policies that upload records. */
+/** A policy that uploads records. */
+export interface RecordedPolicy {
+  readonly policy: string;
+  /** Its newest scheduled snapshot. */
+  readonly snapshotId: string;
   readonly indices: readonly IndexRecord[];
+}
+
+export interface AnchorInput {
+  readonly policies: readonly RecordedPolicy[];
   /** The IDs of the newest scheduled snapshots of these policies, and of their unfinished ones. */
   readonly owners: readonly string[];
   /** The running snapshot, or the next one. */
@@ -46,6 +54,7 @@ export class Anchors {
   #failedAtMs = new Map<string, number>();
   #begunAtMs = -Infinity;
   #awaitsNewIndex = false;
+  readonly #held = lastResult<ReadonlyMap<string, ReadonlySet<string>>>();
   #checked: readonly ListedSnapshot[] | undefined;
 
   constructor(parts: RunParts) {
@@ -73,26 +82,45 @@ export class Anchors {
   }
 
   step(input: AnchorInput): void {
-    const { context, catalog, chains } = this.#parts;
+    const { context, catalog } = this.#parts;
     for (const anchor of this.#running) {
       for (const id of input.owners) anchor.owners.add(id);
       this.#advance(anchor);
     }
     if (catalog.own.stored === undefined) return;
-    const { policyTips, tips } = catalog;
-    const needy = [...new Set(input.indices)].filter(({ uuid }) => {
-      const tip = tips.get(uuid);
-      return tip === undefined || !policyTips.has(uuid) || chains.isBroken(tip.index);
-    });
-    const needyUuids = new Set(needy.map(({ uuid }) => uuid));
-    this.#failedAtMs = new Map([...this.#failedAtMs].filter(([uuid]) => needyUuids.has(uuid)));
-    const ready = needy.filter((index) => canUpload(context.state, index));
-    const coming = [...ready, ...needy.filter((index) => isStarting(index, context.clusterMs()))];
-    this.#awaitsNewIndex = coming.some(
+    const { tips } = catalog;
+    const missing = this.#withoutChains(input.policies);
+    const missingUuids = new Set(missing.map(({ uuid }) => uuid));
+    this.#failedAtMs = new Map([...this.#failedAtMs].filter(([uuid]) => missingUuids.has(uuid)));
+    const ready = missing.filter((index) => canUpload(context.state, index));
+    const expected = [
+      ...ready,
+      ...missing.filter((index) => isStarting(index, context.clusterMs())),
+    ];
+    this.#awaitsNewIndex = expected.some(
       ({ uuid }) => !tips.has(uuid) && !this.#failedAtMs.has(uuid),
     );
     if (input.mayBegin && ready.length > 0) this.#beginMissing(ready, input);
     this.#expire(input);
+  }
+
+  /** Records live as long as their snapshot, so they cannot rely on the chains of another one. */
+  #withoutChains(policies: readonly RecordedPolicy[]): IndexRecord[] {
+    const { catalog, chains } = this.#parts;
+    const { snapshots } = catalog.ownList;
+    const ids = policies.map(({ snapshotId }) => snapshotId);
+    const held = this.#held(
+      [snapshots, ids.join()],
+      () => new Map(ids.map((id) => [id, heldUuids(snapshots, id)])),
+    );
+    const { tips } = catalog;
+    const found = policies.flatMap(({ snapshotId, indices }) =>
+      indices.filter(({ uuid }) => {
+        const tip = held.get(snapshotId)?.has(uuid) === true ? tips.get(uuid) : undefined;
+        return tip === undefined || chains.isBroken(tip.index);
+      }),
+    );
+    return [...new Set(found)];
   }
 
   #busyUuids(): Set<string> {
@@ -110,16 +138,16 @@ export class Anchors {
         !busy.has(uuid) &&
         !(ofJob.has(uuid) && (job?.stage === "running" || this.#failedAtMs.has(uuid))),
     );
-    const hasRoom = (isRetry: boolean): boolean =>
+    const mayAdd = (isRetry: boolean): boolean =>
       [...this.#running].filter((one) => one.isRetry === isRetry).length < limits.anchorsCountMax;
     const fresh = free.filter(({ uuid }) => !this.#failedAtMs.has(uuid));
-    if (fresh.length > 0 && hasRoom(false) && nowMs - this.#begunAtMs >= limits.anchorGapMs) {
+    if (fresh.length > 0 && mayAdd(false) && nowMs - this.#begunAtMs >= limits.anchorGapMs) {
       this.#begunAtMs = nowMs;
       this.#begin(fresh, owners, false);
     }
     for (const index of free) {
       const waitedMs = nowMs - (this.#failedAtMs.get(index.uuid) ?? Infinity);
-      if (waitedMs >= limits.anchorGapMs && hasRoom(true)) this.#begin([index], owners, true);
+      if (waitedMs >= limits.anchorGapMs && mayAdd(true)) this.#begin([index], owners, true);
     }
   }
 
@@ -185,7 +213,7 @@ export class Anchors {
   }
 
   /** Deletes the anchors whose snapshots are gone, unless a primary still needs their chains. */
-  #expire({ indices }: AnchorInput): void {
+  #expire({ policies }: AnchorInput): void {
     const { context, catalog } = this.#parts;
     const { snapshots } = catalog.ownList;
     if (snapshots === this.#checked || this.#expiring.isRunning) return;
@@ -202,9 +230,18 @@ export class Anchors {
       return;
     }
     const needed = context.restoringIds();
-    for (const { uuid } of indices) needed.add(catalog.policyTips.get(uuid)?.snapshot.id ?? "");
+    for (const { uuid } of policies.flatMap(({ indices }) => indices))
+      needed.add(catalog.policyTips.get(uuid)?.snapshot.id ?? "");
     const ids = orphans.map(({ id }) => id).filter((id) => !needed.has(id));
     if (ids.length > 0)
       this.#expiring.request(() => catalog.own.writeMarkers(ids.slice(0, limits.markersCountMax)));
   }
+}
+
+/** Returns the indices whose chains stay as long as this scheduled snapshot. */
+function heldUuids(snapshots: readonly ListedSnapshot[], id: string): Set<string> {
+  const holders = snapshots.filter(
+    (one) => one.id === id || one.anchorOwners?.includes(id) === true,
+  );
+  return new Set(holders.flatMap(restorableIndices).map(({ uuid }) => uuid));
 }

@@ -101,8 +101,8 @@ export class LateDeletions {
       if (expiredSnapshots(earlier, { ...rules, nowMs }).some((one) => expired.includes(one)))
         return true;
     }
-    const unjumped = expiredSnapshots(listed, { ...rules, nowMs: rules.nowMs - this.#jumpedMs });
-    if (expired.length > unjumped.length) return true;
+    const withoutJump = expiredSnapshots(listed, { ...rules, nowMs: rules.nowMs - this.#jumpedMs });
+    if (expired.length > withoutJump.length) return true;
     const byCount = expiredSnapshots(listed, { ...rules, ageMsMax: undefined });
     return (
       expired.length > byCount.length &&

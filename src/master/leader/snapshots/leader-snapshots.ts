@@ -103,7 +103,7 @@ export interface MetadataRecord {
   /** Undefined if no policy includes the global state. */
   readonly globalState: readonly StateLine[] | undefined;
   /** Set if the metadata may have changed between `atMs` and the requested moment. */
-  readonly gap?: "stopped" | "interrupted" | undefined;
+  readonly gap?: "stopped" | "interrupted" | "clock" | undefined;
 }
 
 export interface RecordHistory {
@@ -111,6 +111,8 @@ export interface RecordHistory {
   timesOf(version: number): { readonly fromMs: number; readonly toMs: number };
   /** Returns the time of the last upload that has begun before this time. */
   lastUploadBefore(atMs: number): number | undefined;
+  /** Returns the times between the uploads of two leaders, whose changes can be lost. */
+  handovers(): { readonly fromMs: number; readonly toMs: number }[];
   /** Returns the record in force at this time. Infinity selects the last one. */
   recordAt(momentMs: number): Promise<MetadataRecord | undefined>;
   /** Returns the indices that `select` last found in the records from a version up to a time. */

@@ -77,8 +77,10 @@ export const limits = {
   recordGapMs: 1_000,
   /** While more lines wait for their upload, the record loses the times of their changes. */
   pendingLinesCountMax: 100_000,
-  /** A smaller step of the wall clock goes unnoticed. */
+  /** A smaller step of the wall clock does not begin a new upload of the record. */
   clockStepMsMin: 1_000,
+  /** A leader that begins within this time confirms an earlier clock of its predecessor. */
+  handoverMsMax: 10 * minuteMs,
   /** A time that is further in the future is from a wrong clock. */
   clockLeadMsMax: 600_000,
   /** Minimum time between two anchors for new indices. */

@@ -56,7 +56,12 @@ export class NodeSync {
     const startMs = context.monotonicMs();
     // The clock keeps the numbers growing if one epoch has a second session.
     this.#number = Math.max(this.#number + 1, Math.floor(startMs) * 1000);
-    const request = { ...orders, number: this.#number, wait_ms: limits.syncWaitMs };
+    const request = {
+      ...orders,
+      number: this.#number,
+      wait_ms: limits.syncWaitMs,
+      time_ms: Math.floor(context.wallMs()),
+    };
     const reports = await context.call(node, "SyncSnapshots", request);
     if (this.#sent.get(node) !== sent || isEmpty(orders)) return;
     const isBusy = isUnfinished(orders, reports);

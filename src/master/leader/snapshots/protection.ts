@@ -85,7 +85,10 @@ export class ProtectionTracker {
     // Without an earlier record, the snapshot itself has the last known metadata.
     const snapshotMs = this.#plausible(newest?.startedAtMs ?? 0) - offsetMs;
     const gaps = progress
-      ? [{ fromMs: progress.gap.fromMs ?? snapshotMs, toMs: progress.gap.toMs }]
+      ? [
+          { fromMs: progress.gap.fromMs ?? snapshotMs, toMs: progress.gap.toMs },
+          ...progress.earlierGaps,
+        ]
       : [];
     const completeMs = Math.min(oldest.atMs, this.#context.wallMs()) - offsetMs;
     const atMs = beforeHoles(completeMs, [...this.#holes, ...gaps]) + offsetMs;
@@ -118,7 +121,7 @@ export class ProtectionTracker {
   #logLimit(
     { chains, catalog }: RepositoryManager,
     tip: { readonly index: ListedIndex; readonly snapshot: ListedSnapshot },
-    { name: indexName, uuid }: IndexRecord,
+    { name: indexName, uuid, createdAtMs }: IndexRecord,
   ): Limit {
     const isDamaged = ({ shards }: ListedIndex): boolean =>
       shards.some(({ number, chain }) => chains.isDamaged(orderKey(uuid, number), chain));
@@ -126,7 +129,8 @@ export class ProtectionTracker {
       const intact = catalog.ownList.snapshots.findLast((snapshot) =>
         restorableIndices(snapshot).some((one) => one.uuid === uuid && !isDamaged(one)),
       );
-      const atMs = this.#plausible(intact?.startedAtMs ?? 0);
+      const ageMs = this.#context.clusterMs() - createdAtMs;
+      const atMs = this.#plausible(intact?.startedAtMs ?? this.#context.wallMs() - ageMs - 1);
       return { atMs, indexName, reason: "an uploaded object is damaged" };
     }
     const ofShards = tip.index.shards.map(({ number, chain }) => {

@@ -178,7 +178,7 @@ export class RepositoryManager {
     });
     const unfinished = creations.filter(({ policy }) => policy !== undefined);
     this.#anchors.step({
-      indices: recorded.flatMap(({ indices }) => indices),
+      policies: recorded,
       owners: [...recorded.map(({ snapshotId }) => snapshotId), ...unfinished.map((one) => one.id)],
       job,
       mayBegin: !this.#sweeper.isListing && !this.jobs.isStarting,

@@ -107,8 +107,10 @@ export class RestoreTests {
       for (const tested of test.scope.indices) {
         for (const shard of tested.index.shards) await this.#testShard(test, tested, shard);
       }
-      if (test.scope.isNewest)
+      if (test.scope.isNewest) {
         await (await manager.listRecords(snapshot.clusterUuid)).recordAt(Infinity);
+        if (test.policy !== "") await manager.recorder.requireLastUploads();
+      }
     } catch (thrown) {
       crashLaterIfAssertion(thrown, clock);
       isInterrupted = status.reason === "" && hasErrorCode(thrown, "not_leader");

@@ -37,7 +37,7 @@ export async function verifyRepository(
   const knownId = known && isSamePlace(known.location, given.location) ? known.id : undefined;
   const link = new RepositoryLink(context, { ...given, id: isRegistration ? undefined : knownId });
   const mayTrustOne =
-    !checksAllNodes && (given.isReadOnly || (await hasId(context, link, knownId)));
+    !checksAllNodes && (given.isReadOnly || (await fitsId(context, link, knownId)));
   const nodes = mayTrustOne ? [] : await nodeLinks(context, link);
   const roots = await rootsOf(link, nodes);
   const nodeIds = nodes.map(({ nodeId }) => nodeId).sort();
@@ -142,8 +142,8 @@ async function requireSameFolder(context: Context, nodes: readonly NodeLink[]): 
   throw first.link.error(`node [${first.nodeId}] does not see the object ${key}; ${sharingAdvice}`);
 }
 
-/** True without an ID. */
-async function hasId(
+/** Returns false if the repository has an ID, and the location lacks it. */
+async function fitsId(
   context: Context,
   link: RepositoryLink,
   id: string | undefined,
@@ -160,9 +160,9 @@ async function createId(
   knownId: string | undefined,
 ): Promise<string> {
   const isProbed = ({ nodeId }: NodeRecord): boolean => nodes.some((one) => one.nodeId === nodeId);
-  const isKept = await hasId(context, link, knownId);
+  const isIntact = await fitsId(context, link, knownId);
   const needed = capableNodes(context.state).filter(
-    ({ status }) => !isKept || (knownId === undefined && status === "healthy"),
+    ({ status }) => !isIntact || (knownId === undefined && status === "healthy"),
   );
   const absent = needed.find((node) => !isProbed(node));
   if (absent !== undefined) {
@@ -174,7 +174,7 @@ async function createId(
   await writeFormat(context, link, 2);
   const folder = idsFolder(context.leadership.clusterUuid);
   const found = (await link.list(folder, "deep")).map((key) => key.slice(folder.length)).sort();
-  const id = (isKept ? knownId : undefined) ?? found[0] ?? context.session.newId();
+  const id = (isIntact ? knownId : undefined) ?? found[0] ?? context.session.newId();
   // It also repairs a damaged object.
   await link.write(folder + id);
   return id;

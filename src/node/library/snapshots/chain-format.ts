@@ -5,7 +5,8 @@
  *     head                                           written when the base is complete
  *     log/<first>-<last>-<term>-<run>-<run before>   committed entries of one run
  *     marks/<last>-<term>-<run>                      empty: the log has reached this entry
- *     times/<last>-<run>-<time>                      empty: the clock was set back to this time
+ *     times/<last>-<run>-<time>-<step>               empty: the clock was set back to this time
+ *     times/<last>-<run>-<time>-<step>-withdrawn     empty: that time was the wrong one
  *     damaged                                        empty: no snapshot may continue the chain
  *
  * One primary writes the base and the head. Any primary of the shard can write the other objects,
@@ -73,18 +74,24 @@ export function markName({ position, term, run }: ChainEnd): string {
   return `marks/${position}-${term}-${run}`;
 }
 
-/** The entries of the run up to this one were written before this time, whatever time they have. */
+/** An entry up to this one with a time after `timeMs` was written at least `stepMs` earlier. */
 export interface ClockCorrection extends ChainPoint {
   readonly timeMs: number;
+  readonly stepMs: number;
 }
 
-export function correctionName({ position, run, timeMs }: ClockCorrection): string {
-  return `times/${position}-${run}-${timeMs}`;
+export function correctionName({ position, run, timeMs, stepMs }: ClockCorrection): string {
+  return `times/${position}-${run}-${timeMs}-${stepMs}`;
+}
+
+export function withdrawalName(correction: ClockCorrection): string {
+  return `${correctionName(correction)}-withdrawn`;
 }
 
 export function parseCorrectionName(name: string): ClockCorrection | undefined {
-  const [, last, run, timeMs] = /^times\/(\d+)-(\w{16})-(\d+)$/.exec(name) ?? [];
-  return run === undefined ? undefined : { position: Number(last), run, timeMs: Number(timeMs) };
+  const [, last, run, timeMs, stepMs] = /^times\/(\d+)-(\w{16})-(\d+)-(\d+)$/.exec(name) ?? [];
+  if (run === undefined) return undefined;
+  return { position: Number(last), run, timeMs: Number(timeMs), stepMs: Number(stepMs) };
 }
 
 export function parseLogName(name: string): LogObject | undefined {

@@ -19,12 +19,10 @@ import {
   markName,
   pointOf,
   runTag,
-  type ClockCorrection,
-  correctionName,
 } from "./chain-format.js";
 import { ChainListing } from "./chain-listing.js";
 import { Retries, type UploadContext, type Uploaded } from "./upload-context.js";
-import { clockStepMsMin } from "./limits.js";
+import { ClockCorrections } from "./clock-corrections.js";
 
 export class ChainWriter implements LogReader {
   readonly name: string;
@@ -40,16 +38,13 @@ export class ChainWriter implements LogReader {
   readonly #signal = this.#stopping.signal;
   readonly #turns = new Mutex();
   readonly #retries: Retries;
+  readonly #corrections: ClockCorrections;
   /** The last uploaded entry. Undefined before the first listing. */
   #end: ChainEnd | undefined;
   /** True if no object in `marks` names that entry. */
   #isUnmarked = false;
   #isBroken = false;
   #isFollowing = false;
-  /** The wall clock minus the monotonic clock, at the last call of {@link follow}. */
-  #clockOffsetMs = -Infinity;
-  /** The end of the log when the wall clock was set back, until the chain has this fact. */
-  #correction: ClockCorrection | undefined;
   /** The size of the log, and the monotonic time, at the last complete upload. */
   #caughtUp = { bytes: 0, atMs: -Infinity };
 
@@ -59,6 +54,7 @@ export class ChainWriter implements LogReader {
     this.name = name;
     this.folder = context.folderOf(name);
     this.#retries = new Retries(context, this.#signal);
+    this.#corrections = new ClockCorrections(context.clock, context.leaderMs);
     this.#end = start && { ...pointOf(start), term: 0 };
     this.#caughtUp.bytes = start?.bytes ?? 0;
     context.source.hold(this, this.#signal);
@@ -90,13 +86,13 @@ export class ChainWriter implements LogReader {
 
   /** Starts an upload in the background if `flushId` is new, or if a regular one is due. */
   follow(isRegular: boolean, flushId = ""): void {
-    const { clock, tuning, repository, onDone } = this.#context;
-    this.#watchClock();
+    const { clock, tuning, repository, source, onDone } = this.#context;
+    this.#corrections.watch(() => pointOf(endMark(source.history)));
     const isFlush = flushId !== "" && flushId !== this.flushedId;
     const intervalMs = repository.uploadIntervalMs ?? tuning.uploadIntervalMs;
     const isOld = clock.monotonicMs() - this.#caughtUp.atMs >= intervalMs;
     const isDue =
-      isRegular && !this.hasGap && (isOld || this.isFarBehind || this.#correction !== undefined);
+      isRegular && !this.hasGap && (isOld || this.isFarBehind || this.#corrections.isDue);
     if (this.#isFollowing || !(isFlush || isDue)) return;
     this.#isFollowing = true;
     const finish = (): void => {
@@ -131,7 +127,8 @@ export class ChainWriter implements LogReader {
         this.#isUnmarked = false;
       }
       if (this.#isBroken || end?.position !== mark.position) return undefined;
-      await this.#uploadCorrection();
+      this.#corrections.noteTime(end, mark.timeMs);
+      if (this.#corrections.isDue) await this.#inSlot(() => this.#storeCorrections());
       this.completeMs = mark.timeMs;
       this.#caughtUp = { bytes: mark.bytes, atMs };
       return mark;
@@ -148,22 +145,11 @@ export class ChainWriter implements LogReader {
     return bytes;
   }
 
-  #watchClock(): void {
-    const { clock, source } = this.#context;
-    const timeMs = Math.floor(clock.wallMs());
-    const offsetMs = timeMs - clock.monotonicMs();
-    if (this.#clockOffsetMs - offsetMs >= clockStepMsMin)
-      this.#correction = { ...pointOf(endMark(source.history)), timeMs };
-    this.#clockOffsetMs = offsetMs;
-  }
-
-  /** Without it, a restore would stop at the first entry from the time of the wrong clock. */
-  async #uploadCorrection(): Promise<void> {
-    const correction = this.#correction;
-    if (correction === undefined) return;
-    if (this.#context.repository.hasId)
-      await this.#inSlot(() => this.upload(correctionName(correction), noBytes));
-    if (this.#correction === correction) this.#correction = undefined;
+  /** Format 1 has no such objects. */
+  #storeCorrections(): Promise<void> {
+    return this.#corrections.store(async (name) => {
+      if (this.#context.repository.hasId) await this.upload(name, noBytes);
+    });
   }
 
   async #inspect(): Promise<ChainHead | undefined> {
@@ -194,10 +180,17 @@ export class ChainWriter implements LogReader {
       end.position <= history.end.position &&
       end.run === runTag(runAt(history, end.position)?.id ?? "");
     if (!isInLog && last !== undefined) this.completeMs ||= await this.#completeMsOf(last);
+    if (isInLog && this.#end === undefined) await this.#noteTimeOf(end);
     this.#isBroken = !isInLog;
     this.#end = end;
     this.#isUnmarked = last !== undefined && !listing.has(markName(last));
     this.logObjectsCount = path.length;
+  }
+
+  /** The former primary can have had a clock that was ahead. */
+  async #noteTimeOf(end: ChainEnd): Promise<void> {
+    const [entry] = await this.#context.source.readEntries(end.position - 1, 1);
+    if (entry !== undefined) this.#corrections.noteTime(end, decodeHead(entry).time_ms);
   }
 
   /** The next entry can have the same time as the last one of the object. */
@@ -219,6 +212,12 @@ export class ChainWriter implements LogReader {
     const entries = read.slice(0, countMax);
     if (entries.length === 0) return;
     const end = { position: before.position + entries.length, term: run.term, run: runTag(run.id) };
+    for (const [at, entry] of entries.entries()) {
+      const point = { position: before.position + at + 1, run: end.run };
+      this.#corrections.noteTime(point, decodeHead(entry).time_ms);
+    }
+    // A later primary looks only at the last entry, so the corrections come first.
+    await this.#storeCorrections();
     await this.upload(logName({ ...end, before }), encodeItems(entries), uploaded);
     this.#end = end;
     this.#isUnmarked = true;

@@ -48,8 +48,10 @@ export const formerOrdersMsMax = 300_000;
 export const leaderCallMsMax = 15_000;
 /** Time for which a check of the ID of a bucket counts. */
 export const bucketCheckMs = 60_000;
-/** A smaller step of the wall clock goes unnoticed. */
+/** A smaller step back can be the difference between the clocks of two primaries. */
 export const clockStepMsMin = 2000;
+/** Per chain: the steps of the clock that a node can still correct or withdraw. */
+export const correctionsCountMax = 16;
 export const syncWaitMsMax = 5000;
 /** Time after which a call stops deleting objects, and the number that it deletes at once. */
 export const deletionMsMax = 3000;

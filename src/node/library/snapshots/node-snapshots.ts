@@ -69,6 +69,8 @@ export class NodeSnapshots {
   #newest = { epoch: 0, number: 0 };
   /** The last time at which the orders were from the newest known leader. */
   #currentAtMs = 0;
+  /** The wall clock of the leader minus the monotonic clock. */
+  #leaderOffsetMs = -Infinity;
   #timer: TimerHandle | undefined;
   #wakeCall: (() => void) | undefined;
 
@@ -168,6 +170,7 @@ export class NodeSnapshots {
       return [message.id, { message, repository }] as const;
     });
     this.#newest = { epoch, number: request.number };
+    this.#leaderOffsetMs = (request.time_ms ?? -Infinity) - this.#deps.clock.monotonicMs();
     this.#checkOrders = new Map(checks);
     this.#orders = new Map(orders);
     this.#tests.obey(request.tests);
@@ -235,6 +238,7 @@ export class NodeSnapshots {
       ...this.#deps,
       source,
       repository,
+      leaderMs: () => this.#deps.clock.monotonicMs() + this.#leaderOffsetMs,
       folderOf: (chain) => chainFolder({ clusterUuid, indexUuid, shard, chain }),
       onDone: () => {
         if (!this.#hasBusyPrimary()) this.#wakeCall?.();

@@ -12,13 +12,7 @@ import { BadObjectError } from "../../../common/repository/object-store.js";
 import { ended } from "../async.js";
 import { CallError, invalid } from "../call-error.js";
 import type { Run } from "../replication/history.js";
-import {
-  decodeEntry,
-  endOf,
-  noBytes,
-  type WireDocument,
-  type LogEntry,
-} from "../replication/messages.js";
+import { decodeEntry, endOf, noBytes, type WireDocument } from "../replication/messages.js";
 import {
   isConsistent,
   type LogChange,
@@ -35,11 +29,13 @@ import {
   pointOf,
   type ClockCorrection,
   parseCorrectionName,
-  runTag,
+  withdrawalName,
+  type ChainPoint,
 } from "./chain-format.js";
 import { ChainListing, type PathStep } from "./chain-listing.js";
 import { partsPerTurnMax, restoreBatchBytesTarget } from "./limits.js";
 import type { ReadObject, Repository } from "./repository.js";
+import { correctedMsOf } from "./clock-corrections.js";
 
 interface RestoreJob {
   readonly source: SnapshotSource__Output;
@@ -94,7 +90,6 @@ class ShardRestore {
   readonly #job: RestoreJob;
   readonly #stored: StoredShard;
   readonly #folder: string;
-  /** The corrections of clocks before the moment of the restore. */
   #corrections: readonly ClockCorrection[] = [];
 
   constructor(job: RestoreJob, stored: StoredShard, folder: string) {
@@ -115,7 +110,7 @@ class ShardRestore {
     const names = await this.#inSlot(() => repository.namesIn(this.#folder, signal));
     const listing = new ChainListing(names);
     const untilMs = source.until_ms ?? Infinity;
-    this.#corrections = correctionsBefore(untilMs, names, this.#stored);
+    this.#corrections = correctionsOf(untilMs, names, this.#stored);
     const hasMark = await this.#replayToMark(listing, untilMs);
     if (hasMark && (source.is_latest || source.until_ms !== undefined))
       await this.#replay(listing.newestPath(pointOf(this.#cursor.mark)), untilMs);
@@ -176,14 +171,19 @@ class ShardRestore {
   }
 
   async #replay(path: readonly PathStep[], untilMs: number): Promise<void> {
+    const corrections = this.#corrections.filter((one) => path.some((step) => isIn(step, one)));
     for (const step of path) {
-      await this.#inSlot(() => this.#applyEntries(step, untilMs));
+      await this.#inSlot(() => this.#applyEntries(step, untilMs, corrections));
       if (this.#cursor.mark.position < step.throughPosition) return;
     }
   }
 
   /** Stops before the first entry that is later than `untilMs`. */
-  async #applyEntries({ object, throughPosition }: PathStep, untilMs: number): Promise<void> {
+  async #applyEntries(
+    { object, throughPosition }: PathStep,
+    untilMs: number,
+    corrections: readonly ClockCorrection[],
+  ): Promise<void> {
     const name = logName(object);
     const { content, storedBytes } = await this.#download(name);
     const all = decodeItems(content);
@@ -193,9 +193,7 @@ class ShardRestore {
     const needed = all.slice(this.#cursor.mark.position - start, throughPosition - start);
     for (const { items } of batchesOf(needed)) {
       const decoded = items.map((item) => decodeEntry(item).entry);
-      const laterAt = decoded.findIndex(
-        (entry) => entry.time_ms > untilMs && !this.#isCorrected(entry),
-      );
+      const laterAt = decoded.findIndex((entry) => correctedMsOf(entry, corrections) > untilMs);
       const entries = laterAt < 0 ? decoded : decoded.slice(0, laterAt);
       const last = entries.at(-1);
       if (last === undefined) return;
@@ -204,12 +202,6 @@ class ShardRestore {
       await this.#store(documents, { ...this.#cursor, mark, bytes });
       if (laterAt >= 0) return;
     }
-  }
-
-  #isCorrected({ start, run_id: runId }: LogEntry): boolean {
-    return this.#corrections.some(
-      ({ position, run }) => start.position < position && run === runTag(runId),
-    );
   }
 
   /** To a peer recovery, the copy looks like any unfinished one. */
@@ -245,14 +237,19 @@ class ShardRestore {
 }
 
 /** A clock that was set back to before a plausible mark has become wrong, and not right. */
-function correctionsBefore(
+function correctionsOf(
   untilMs: number,
   names: readonly string[],
   { timeMs: markMs }: StoredShard,
 ): ClockCorrection[] {
   return names
     .flatMap((name) => parseCorrectionName(name) ?? [])
-    .filter(({ timeMs }) => timeMs <= untilMs && (timeMs >= markMs || markMs > untilMs));
+    .filter((one) => !names.includes(withdrawalName(one)))
+    .filter(({ timeMs }) => timeMs >= markMs || markMs > untilMs);
+}
+
+function isIn({ object, throughPosition }: PathStep, { position, run }: ChainPoint): boolean {
+  return run === object.run && position > object.before.position && position <= throughPosition;
 }
 
 /** Yields at least one batch. */

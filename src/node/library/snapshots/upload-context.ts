@@ -12,6 +12,8 @@ export interface UploadContext {
   readonly repository: Repository;
   readonly tuning: SnapshotTuning;
   readonly clock: Clock;
+  /** Estimates the wall clock of the leader. -Infinity if it is unknown. */
+  readonly leaderMs: () => number;
   readonly folderOf: (chain: string) => string;
   /** Returns a text that no other call on any node returns. */
   readonly newId: () => string;

@@ -120,7 +120,7 @@ function storageClassOf(
   bytes: number,
 ): string | undefined {
   const name = storageClass?.toUpperCase();
-  const isOverpriced = name?.endsWith("_IA") === true && bytes < billedBytesMin && !isProbe(key);
+  const isOverpriced = /_I[AR]$/.test(name ?? "") && bytes < billedBytesMin && !isProbe(key);
   return isOverpriced ? undefined : name;
 }
 

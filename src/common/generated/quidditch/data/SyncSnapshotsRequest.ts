@@ -15,6 +15,8 @@ export interface SyncSnapshotsRequest {
   'tests'?: (_quidditch_data_RestoreTestOrder)[];
   'wait_ms'?: (number);
   'checks'?: (_quidditch_data_ArchiveCheckOrder)[];
+  'time_ms'?: (number | string | Long);
+  '_time_ms'?: "time_ms";
 }
 
 export interface SyncSnapshotsRequest__Output {
@@ -25,4 +27,6 @@ export interface SyncSnapshotsRequest__Output {
   'tests': (_quidditch_data_RestoreTestOrder__Output)[];
   'wait_ms': (number);
   'checks': (_quidditch_data_ArchiveCheckOrder__Output)[];
+  'time_ms'?: (number);
+  '_time_ms'?: "time_ms";
 }

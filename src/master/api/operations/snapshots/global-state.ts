@@ -13,12 +13,12 @@ import { isHiddenEntry, layeredChanges } from "../../../state/settings/transient
 import { excludedNodeWarnings } from "../indices.js";
 import { overlappingTemplates } from "../pattern-overlap.js";
 import type { CommandDraft } from "./command-draft.js";
-import type { RepositorySet } from "../../../state/commands/repositories.js";
+import type { Registrations } from "./restored-repositories.js";
 
 interface GlobalOptions {
   readonly author: Author;
   readonly skipsPolicies: boolean;
-  readonly registrations: readonly RepositorySet[];
+  readonly registrations: Registrations;
   /** Restores only the global state again. */
   readonly command: string;
 }
@@ -31,14 +31,22 @@ export function* addGlobalState(
 ): Steps<void> {
   const templates = lines.flatMap((line) => (line.kind === "template" ? line.template : []));
   yield* addTemplates(draft, templates);
-  for (const registration of registrations) draft.add(registration);
+  for (const registration of registrations.commands) draft.add(registration);
+  const renamed = <User extends { readonly repository: string }>(user: User): User => ({
+    ...user,
+    repository: registrations.names.get(user.repository) ?? user.repository,
+  });
   for (const { policy } of lines.filter((line) => line.kind === "policy")) {
     if (skipsPolicies) draft.warn(["skipped the snapshot policies: they require the role admin"]);
-    else addPolicy(draft, policy);
+    else addPolicy(draft, renamed(policy));
     yield;
   }
   for (const { policy } of lines.filter((line) => line.kind === "lifecyclePolicy")) {
-    addLifecyclePolicy(draft, policy, command);
+    const states = policy.states.map((state) => ({
+      ...state,
+      actions: state.actions.map((one) => (one.kind === "snapshot" ? renamed(one) : one)),
+    }));
+    addLifecyclePolicy(draft, { ...policy, states }, command);
     yield;
   }
   // Settings come last, because they can block all further changes.

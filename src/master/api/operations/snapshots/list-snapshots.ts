@@ -92,9 +92,12 @@ function* pageOf(
   for (const entry of entries.slice(start)) {
     const info = snapshotInfo(entry, call);
     if (present !== undefined && entry.kind === "finished" && entry.result !== "FAILED") {
-      const absent = entry.indices.filter(
-        ({ uuid, isComplete }) => isComplete && !present.has(uuid),
+      const anchors = (call.leader.list(entry.repository)?.snapshots ?? []).filter((one) =>
+        one.anchorOwners?.includes(entry.id),
       );
+      const absent = [entry, ...anchors]
+        .flatMap(({ indices }) => indices)
+        .filter(({ uuid, isComplete }) => isComplete && !present.has(uuid));
       info.absent_indices = Object.fromEntries(absent.map(({ uuid, name }) => [uuid, name]));
     }
     const brief = { ...info, shards: [] };

@@ -119,6 +119,7 @@ function gapText(
   const causes = {
     stopped: "the policy was stopped",
     interrupted: "its uploads were interrupted",
+    clock: "the clock of a master was wrong",
     failing: "its upload fails",
   };
   return (

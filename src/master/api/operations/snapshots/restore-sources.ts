@@ -58,7 +58,11 @@ export class RestoreSources {
         sources.push({ ...source, index: this.#metadataOf(source.index) });
       }
     }
-    for (const [uuid, name] of pending) this.#skipOrReject(name, uuid);
+    for (const [uuid, name] of pending) {
+      const source = await this.#readOrigin(uuid);
+      if (source === undefined) this.#skipOrReject(name, uuid);
+      else sources.push(source);
+    }
     await this.#warnOfNewIndices();
     return sources;
   }
@@ -78,6 +82,21 @@ export class RestoreSources {
       );
     }
     return await this.#readState(snapshot, ({ kind }) => kind !== "index");
+  }
+
+  /** An index that was being restored has no upload yet, so it repeats that restore. */
+  async #readOrigin(uuid: string): Promise<IndexSource | undefined> {
+    const recorded = this.#plan.recorded.get(uuid);
+    const origin = recorded?.restoredFrom;
+    const snapshot = this.#plan.snapshots.find(({ id }) => id === origin?.snapshotId);
+    if (recorded === undefined || origin === undefined || snapshot === undefined) return undefined;
+    const [source] = await this.#read(snapshot, new Set([origin.indexUuid]));
+    if (source === undefined) return undefined;
+    this.warnings.push(
+      `[${recorded.name}] had no upload after its own restore; it has only the documents of that restore`,
+    );
+    const until = origin.until === "latest" ? this.#moment : origin.until;
+    return { ...source, index: { ...recorded, uuid: origin.indexUuid }, until };
   }
 
   /** A record from before the first assignment of the index does not know its engine yet. */
@@ -207,8 +226,9 @@ export class RestoreSources {
     );
     if (this.#plan.recorded.has(uuid) && !lacksShard) {
       const text = `[${index}] had no complete upload at that time`;
+      const advice = fromMs === undefined ? "another time" : `a time from ${timeText(fromMs)}`;
       if (expressionParts(this.#request.indices).includes(index))
-        throw new MasterError("restore_rejected", `${text}; use another time`, { index });
+        throw new MasterError("restore_rejected", `${text}; use ${advice}`, { index });
       this.warnings.push(`${text}, so that index is not restored`);
       return;
     }

@@ -55,7 +55,7 @@ export async function restoreSnapshot(
     const options = {
       author: authorOf("", call.context),
       skipsPolicies: request.skip_policies ?? false,
-      registrations: registrations.commands,
+      registrations,
       command: globalStateCommand(request, plan),
     };
     await call.run(addGlobalState(draft, globalState, options));

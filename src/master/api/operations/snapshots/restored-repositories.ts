@@ -14,6 +14,8 @@ import type { SnapshotCall } from "./snapshot-call.js";
 export interface Registrations {
   readonly commands: readonly RepositorySet[];
   readonly warnings: readonly string[];
+  /** By their old names: the repositories that this cluster has under other names. */
+  readonly names: ReadonlyMap<string, string>;
 }
 
 /** A cluster that only reads its source is probably a copy, so it only reads the others, too. */
@@ -26,7 +28,11 @@ export function missingRepositories(
     .flatMap((line) =>
       line.kind === "repository" && request.snapshot === "" ? line.repository : [],
     )
-    .filter(({ name }) => !repositories.has(name));
+    .filter(({ name, location }) => {
+      const known = repositories.get(name);
+      return known === undefined || !isSamePlace(known.location, location);
+    });
+  const names = new Map<string, string>();
   const commands: RepositorySet[] = [];
   const warnings: string[] = [];
   const isCopy = repositories.get(request.repository)?.isReadOnly === true;
@@ -41,11 +47,17 @@ export function missingRepositories(
     };
     if (request.skip_policies === true)
       warnings.push("skipped the repositories: they require the role admin");
-    else if (twin !== undefined && !spec.isReadOnly)
-      warnings.push(`the repository [${spec.name}] is now called [${twin.name}]`);
-    else commands.push({ kind: "repository.set", repository: isCopy ? readOnly : spec });
+    else if (twin !== undefined && !spec.isReadOnly) {
+      names.set(spec.name, twin.name);
+      warnings.push(
+        `the repository [${spec.name}] is registered as [${twin.name}], so its policies use that name`,
+      );
+    } else if (repositories.has(spec.name)) {
+      const reason = "this cluster has another one with that name, which its policies now use";
+      warnings.push(skippedText(spec, reason, `${spec.name}-old`));
+    } else commands.push({ kind: "repository.set", repository: isCopy ? readOnly : spec });
   }
-  return { commands, warnings };
+  return { commands, warnings, names };
 }
 
 /** A repository that fails must not prevent the restore. */
@@ -54,6 +66,7 @@ export async function verified(given: Registrations, call: SnapshotCall): Promis
     given.commands.map((command) => verifiedCommand(command, call)),
   );
   return {
+    ...given,
     commands: results.filter((result) => typeof result !== "string"),
     warnings: [...given.warnings, ...results.filter((result) => typeof result === "string")],
   };
@@ -82,7 +95,11 @@ async function verifiedCommand(
   return result;
 }
 
-function skippedText({ name, location, settings }: RepositorySpec, reason: string): string {
+function skippedText(
+  { name, location, settings }: RepositorySpec,
+  reason: string,
+  newName = name,
+): string {
   const place =
     location.type === "fs" ? location.path : `s3://${location.bucket}/${location.basePath}`;
   const text = `skipped the repository [${name}] at ${place}: ${reason}`;
@@ -94,7 +111,7 @@ function skippedText({ name, location, settings }: RepositorySpec, reason: strin
   const command = commandFor(
     "snapshot register",
     place,
-    [commandLine`--repository=${name}`, ...flags].join(" "),
+    [commandLine`--repository=${newName}`, ...flags].join(" "),
   );
   return `${text}; to register it later: \`quidditch-admin ${command}\``;
 }

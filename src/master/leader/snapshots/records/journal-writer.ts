@@ -66,6 +66,10 @@ export class JournalWriter {
     return this.#pending.length === 0;
   }
 
+  get lastKey(): string | undefined {
+    return this.#last?.key;
+  }
+
   get isJournalFull(): boolean {
     const uploadsCount = (this.#last?.number ?? 0) + 1;
     const hasNext = this.#pending.some(({ snapshotId }) => snapshotId !== undefined);

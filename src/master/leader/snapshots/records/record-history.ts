@@ -69,6 +69,13 @@ class History implements RecordHistory {
     return this.#uploads.map(timeOf).findLast((ms) => ms < atMs);
   }
 
+  handovers(): ReturnType<RecordHistory["handovers"]> {
+    return this.#uploads.flatMap((one, at) => {
+      const before = this.#uploads[at - 1] ?? one;
+      return before.epoch === one.epoch ? [] : { fromMs: timeOf(before), toMs: timeOf(one) + 1 };
+    });
+  }
+
   /** The journals of two policies have the same changes, but each can be further than the other. */
   async recordAt(momentMs: number): Promise<MetadataRecord | undefined> {
     const begun = this.#uploads.filter((one) => timeOf(one) <= momentMs);
@@ -79,6 +86,9 @@ class History implements RecordHistory {
       (a, b) => b.version - a.version || Number(a.hasEnded) - Number(b.hasEnded),
     );
     if (replay === undefined) return undefined;
+    const next = this.#uploads.find((one) => timeOf(one) > momentMs);
+    if (next !== undefined && (next.isEstimated || begun.at(-1)?.isEstimated === true))
+      return replay.record("clock");
     return replay.record(replay.hasEnded ? "stopped" : await this.#gapAfter(replay, momentMs));
   }
 

@@ -9,8 +9,8 @@
  */
 import type { RecordLine } from "../../../../common/repository/records.js";
 import type { StateDelta } from "../../../state/changes.js";
-import type { Anchors } from "../anchors.js";
-import type { Problem } from "../leader-snapshots.js";
+import type { Anchors, RecordedPolicy } from "../anchors.js";
+import type { Problem, RecordHistory } from "../leader-snapshots.js";
 import { limits } from "../limits.js";
 import type { RunParts } from "../manifest-writer.js";
 import type { IndexRef } from "../orders.js";
@@ -26,14 +26,9 @@ export interface RecordProgress {
   readonly completeMs: number;
   /** `fromMs` is -Infinity until the records are listed, and undefined if there was none before. */
   readonly gap: { readonly fromMs: number | undefined; readonly toMs: number };
+  /** The gaps between earlier leaders. */
+  readonly earlierGaps: ReturnType<RecordHistory["handovers"]>;
   readonly problem: string;
-}
-
-export interface RecordedPolicy {
-  readonly policy: string;
-  /** Its newest scheduled snapshot. */
-  readonly snapshotId: string;
-  readonly indices: readonly IndexRef[];
 }
 
 export class Recorder {
@@ -49,11 +44,12 @@ export class Recorder {
   readonly #catchingUp: BackgroundTask;
   /** Monotonic time of the last record from before the present writers, if it is known. */
   #storedAtMs: number | undefined;
+  #earlierGaps: RecordProgress["earlierGaps"] = [];
   #isListed = false;
   #flushesCount = 0;
   #stepsCount = 0;
   /** The indices whose aliases have changed since the last upload, by UUID. */
-  readonly #realiased = new Map<string, IndexRef>();
+  readonly #withNewAliases = new Map<string, IndexRef>();
 
   constructor(parts: RunParts, anchors: Pick<Anchors, "awaitsNewIndex">) {
     this.#parts = parts;
@@ -80,7 +76,12 @@ export class Recorder {
     const { gap, behindSinceMs, task } = writer;
     const fromMs = gap.fromMs === -Infinity && this.#isListed ? this.#storedAtMs : gap.fromMs;
     const completeMs = Math.min(behindSinceMs, Math.floor(this.#parts.context.monotonicMs())) - 1;
-    return { completeMs, gap: { ...gap, fromMs }, problem: task.problem?.message ?? "" };
+    return {
+      completeMs,
+      gap: { ...gap, fromMs },
+      earlierGaps: this.#earlierGaps,
+      problem: task.problem?.message ?? "",
+    };
   }
 
   /** Must be called for each change of the state. */
@@ -92,7 +93,7 @@ export class Recorder {
     for (const change of delta.changes) {
       if (change.kind !== "index" || !change.after || !change.before) continue;
       if (change.after.aliases !== change.before.aliases)
-        this.#realiased.set(change.after.uuid, change.after);
+        this.#withNewAliases.set(change.after.uuid, change.after);
     }
     const change = this.#change(tracker, lines);
     for (const [policy, writer] of this.#writers) {
@@ -156,6 +157,17 @@ export class Recorder {
     }
   }
 
+  /** The loss of the newest upload leaves no hole. @throws MasterError */
+  async requireLastUploads(): Promise<void> {
+    const { link } = this.#parts;
+    for (const writer of this.#writers.values()) {
+      const key = writer.lastKey;
+      if (key === undefined || (await link.has(key)) || writer.lastKey !== key) continue;
+      this.noteDamage(key);
+      throw link.error(`cannot read the record of the metadata: ${key} is missing`);
+    }
+  }
+
   /** Begins new journals if this object is in a current one. */
   noteDamage(key: string): void {
     for (const writer of this.#writers.values()) writer.noteDamage(key);
@@ -184,6 +196,10 @@ export class Recorder {
     const ownMs = [...this.#writers.values()].map(({ firstChangeMs }) => firstChangeMs + offsetMs);
     const atMs = history.lastUploadBefore(Math.max(...ownMs) - 1);
     this.#storedAtMs = atMs === undefined ? undefined : atMs - offsetMs;
+    this.#earlierGaps = history
+      .handovers()
+      .slice(-limits.holesCountMax)
+      .map(({ fromMs, toMs }) => ({ fromMs: fromMs - offsetMs, toMs: toMs - offsetMs }));
     this.#isListed = true;
   }
 
@@ -204,10 +220,10 @@ export class Recorder {
   async #prepare(lines: readonly RecordLine[]): Promise<void> {
     const { context, chains } = this.#parts;
     if (!lines.some((one) => one.kind === "set" && one.line.kind === "index")) return;
-    const realiased = [...this.#realiased.values()];
-    this.#realiased.clear();
+    const withNewAliases = [...this.#withNewAliases.values()];
+    this.#withNewAliases.clear();
     const isUrgent = (): boolean => this.#flushesCount > 0;
     await context.until(() => isUrgent() || !this.#anchors.awaitsNewIndex, limits.flushWaitMs);
-    if (!isUrgent()) await chains.flush(realiased, () => undefined);
+    if (!isUrgent()) await chains.flush(withNewAliases, () => undefined);
   }
 }

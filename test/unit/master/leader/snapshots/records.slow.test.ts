@@ -2,7 +2,11 @@
 import { beforeEach, expect, it } from "vitest";
 
 import { featureVersionMax } from "../../../../../src/master/state/versions.js";
-import { backups, SnapshotCluster } from "../../../../support/repository/snapshot-cluster.js";
+import {
+  backups,
+  SnapshotCluster,
+  yearly,
+} from "../../../../support/repository/snapshot-cluster.js";
 
 let site: SnapshotCluster;
 beforeEach(async () => {
@@ -182,13 +186,156 @@ it.each([
   },
 );
 
-it("does not pass a moment because a clock was set back by mistake", async () => {
+it.each([
+  ["all clocks", 10_000],
+  ["all clocks", dayMs],
+  ["the nodes' clocks", 10_000],
+])("does not pass a moment because %s were set back by %i ms for a while", async (which, ms) => {
   await site.protect();
+  await site.wait(20_000);
   const moment = await site.moment();
   await site.write("second");
-  site.cluster.clock.wallOffsetMs = -dayMs;
-  await site.wait(2000);
+  if (which === "all clocks") site.cluster.clock.wallOffsetMs = -ms;
+  else site.setNodeClocks(-ms);
+  await site.write("second");
+  await site.wait(3000);
   site.cluster.clock.wallOffsetMs = 0;
+  site.setNodeClocks(0);
   await site.wait(2000);
   expect((await site.restore(moment)).counts).toEqual({ books: 1 });
+});
+
+it("does not pass a moment because the nodes' clocks stay behind the leader's", async () => {
+  await site.protect();
+  await site.wait(70_000);
+  const moment = await site.moment();
+  await site.write("second");
+  site.setNodeClocks(-60_000);
+  await site.wait(70_000);
+  expect((await site.restore(moment)).counts).toEqual({ books: 1 });
+});
+
+it.each(["a short jump", "a restart"])("continues after a future entry and %s", async (cause) => {
+  await site.protect();
+  site.setNodeClocks(dayMs);
+  await site.write("second");
+  if (cause === "a restart") await site.wait(70_000);
+  site.setNodeClocks(0);
+  if (cause === "a restart") await site.restartNodes();
+  for (const id of ["a", "b", "c", "d"]) await site.write(id);
+  expect((await site.restore(await site.moment())).counts).toEqual({ books: 6 });
+});
+
+it("restores a real moment within a jump of the nodes' clocks", async () => {
+  await site.protect();
+  site.setNodeClocks(dayMs);
+  await site.write("second");
+  const moment = await site.moment();
+  await site.write("third");
+  await site.wait(5000);
+  site.setNodeClocks(0);
+  await site.wait(2000);
+  expect((await site.restore(moment)).counts).toEqual({ books: 2 });
+});
+
+it("warns if the clock of a leader was wrong for its whole term", async () => {
+  await site.protect();
+  site.setNodeClocks(-dayMs);
+  site.cluster.clock.wallOffsetMs = dayMs;
+  site.changeLeader();
+  await site.wait(5000);
+  const moment = (await site.moment()) - dayMs;
+  await site.wait(20_000);
+  site.cluster.clock.wallOffsetMs = 0;
+  site.setNodeClocks(0);
+  site.changeLeader();
+  await site.wait(5000);
+  expect((await site.restore(moment)).warnings.join()).toContain("clock of a master was wrong");
+});
+
+it("keeps a new index restorable after the newest snapshot is deleted", async () => {
+  await site.protect();
+  const newest = await site.protect();
+  await site.createIndex("films");
+  await site.write("a", "films");
+  await site.wait(5000);
+  await site.delete(newest);
+  await site.wait(5000);
+  const moment = await site.moment();
+  await site.cluster.propose({ kind: "index.delete", name: "films" });
+  await site.wait(20_000);
+  expect((await site.restore(moment, ["films"])).counts).toEqual({ films: 1 });
+});
+
+it("keeps an index restorable that the newest snapshot lacks, after the older one is deleted", async () => {
+  await site.createIndex("films");
+  await site.write("a", "films");
+  const first = await site.protect();
+  await site.protect({ indices: ["books"] });
+  await site.cluster.propose({ kind: "snapshotPolicy.set", policy: yearly });
+  await site.wait(5000);
+  const moment = await site.moment();
+  await site.protect();
+  await site.delete(first);
+  await site.wait(20_000);
+  expect((await site.restore(moment, ["films"])).counts).toEqual({ films: 1 });
+});
+
+it("lists an absent index that only an anchor has", async () => {
+  await site.protect();
+  await site.createIndex("films");
+  await site.wait(5000);
+  await site.cluster.propose({ kind: "index.delete", name: "films" });
+  const { snapshots } = await site.call("ListSnapshots", { with_absent_indices: true });
+  expect(snapshots.map((one) => Object.values(one.absent_indices))).toEqual([["films"]]);
+});
+
+it("repeats the restore of an index that has no upload yet", async () => {
+  await site.protect();
+  site.fails = ({ key, action }) => action === "write" && key.includes("anchor");
+  const renaming = { rename_pattern: "^", rename_replacement: "copy-" };
+  const request = { repository: backups.name, point_in_time: "latest", ...renaming };
+  await site.call("RestoreSnapshot", request);
+  const { counts, warnings } = await site.restore("latest");
+  expect(counts).toEqual({ books: 1, "copy-books": 1 });
+  expect(warnings.join()).toContain("only the documents of that restore");
+});
+
+it("finds the loss of the newest record in a test, and uploads a new one", async () => {
+  const snapshot = await site.protect();
+  await addField("books", "late");
+  await site.wait(5000);
+  site.store.objects.delete(site.keys("/records/").at(-1) ?? "");
+  expect(await site.test(snapshot)).toContain("is missing");
+  await site.wait(2000);
+  expect(await site.test(snapshot)).toBe("");
+});
+
+it("moves the time back only to the creation of an index whose first upload is damaged", async () => {
+  const snapshot = await site.protect();
+  const beforeMs = await site.moment();
+  await site.createIndex("films");
+  await site.write("a", "films");
+  await site.wait(70_000);
+  damage(site.keys("/log/").at(-1));
+  site.fails = ({ key, action }) => action === "write" && key.includes("anchor");
+  expect(await site.test(snapshot)).toContain("is damaged");
+  await site.wait(2000);
+  expect(Math.abs(restorableMs() - beforeMs)).toBeLessThan(1000);
+});
+
+it("lets policies use the present name of their repository", async () => {
+  await site.protect();
+  const moment = await site.moment();
+  await site.wait(5000);
+  await site.cluster.propose({ kind: "snapshotPolicy.delete", name: yearly.name });
+  await site.call("DeleteRepository", { names: [backups.name] });
+  await site.register({ ...backups, name: "nightly" });
+  const request = { repository: "nightly", point_in_time: String(moment), indices: ["-*"] };
+  const { warnings } = await site.call("RestoreSnapshot", {
+    ...request,
+    include_global_state: true,
+  });
+  expect(warnings.join()).toContain("[backups] is registered as [nightly]");
+  expect(site.state.snapshotPolicies.get(yearly.name)?.repository).toBe("nightly");
 });

@@ -40,6 +40,21 @@ it.each([
       [0, 0],
     ],
   ],
+  [
+    "is behind when its leader begins",
+    [
+      [0, 0],
+      [-1, -1, 0],
+    ],
+  ],
+  [
+    "is ahead for one leader, and then for a while",
+    [
+      [0, 1],
+      [0, 1, 0],
+    ],
+  ],
+  ["is behind when the next leader takes over", [[0, 0, -1], [0]]],
 ])("finds the real times if the clock %s", (_, leaders) => {
   expect(errorsAfter(...leaders)).toEqual(leaders.flat().map(() => 0));
 });
