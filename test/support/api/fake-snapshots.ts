@@ -56,6 +56,7 @@ export class FakeSnapshots {
       Promise.resolve({
         timesOf: () => ({ fromMs: -Infinity, toMs: Infinity }),
         lastUploadBefore: () => undefined,
+        handovers: () => [],
         recordAt: () => Promise.resolve(undefined),
         lastFound: () => Promise.resolve([]),
       }),

@@ -80,7 +80,7 @@ export const limits = {
   /** A smaller step of the wall clock does not begin a new upload of the record. */
   clockStepMsMin: 1_000,
   /** A leader that begins within this time confirms an earlier clock of its predecessor. */
-  handoverMsMax: 10 * minuteMs,
+  handoverMsMax: 600_000,
   /** A time that is further in the future is from a wrong clock. */
   clockLeadMsMax: 600_000,
   /** Minimum time between two anchors for new indices. */
