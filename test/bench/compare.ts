@@ -28,6 +28,8 @@ export interface Run {
   readonly only?: string | undefined;
   /** Size of the large shards of `documents`. */
   readonly documentsCount?: number | undefined;
+  /** Has the real log files for the part `week` of `documents`. */
+  readonly logsFolder?: string | undefined;
   /** Length of each case of `neighbours`. */
   readonly seconds?: number | undefined;
   readonly lifetime: Lifetime;

@@ -36,7 +36,7 @@ async function main(args: readonly string[]): Promise<number> {
   if (chosen === undefined) {
     const names = ["all", ...benchmarks.keys()].join("|");
     console.error(
-      `usage: npm run bench -- ${names} [--rounds N] [--quick] [--update] [--only TEXT] [--documents N] [--seconds N]`,
+      `usage: npm run bench -- ${names} [--rounds N] [--quick] [--update] [--only TEXT] [--documents N] [--logs FOLDER] [--seconds N]`,
     );
     return usageExitCode;
   }
@@ -65,7 +65,10 @@ async function main(args: readonly string[]): Promise<number> {
   }
 }
 
-interface Choice extends Pick<Run, "isQuick" | "isUpdate" | "only" | "documentsCount" | "seconds"> {
+interface Choice extends Pick<
+  Run,
+  "isQuick" | "isUpdate" | "only" | "documentsCount" | "logsFolder" | "seconds"
+> {
   readonly selections: readonly Selection[];
 }
 
@@ -85,11 +88,12 @@ function choose(args: readonly string[]): Choice | undefined {
         update: { type: "boolean", default: false },
         only: { type: "string" },
         documents: { type: "string" },
+        logs: { type: "string" },
         seconds: { type: "string" },
       },
     });
     const [name = "", ...rest] = positionals;
-    const { quick: isQuick, update: isUpdate, only } = values;
+    const { quick: isQuick, update: isUpdate, only, logs: logsFolder } = values;
     const rounds = Number(values.rounds) || (isQuick ? 1 : undefined);
     const selections = selectedBy(name, { rounds, hasBaseline: baselineFolder !== undefined });
     const documentsCount = Number(values.documents) || undefined;
@@ -99,7 +103,7 @@ function choose(args: readonly string[]): Choice | undefined {
       isCount(values.documents, documentsMax) &&
       isCount(values.seconds, secondsMax);
     if (selections.length === 0 || rest.length > 0 || !hasValidCounts) return undefined;
-    return { selections, isQuick, isUpdate, only, documentsCount, seconds };
+    return { selections, isQuick, isUpdate, only, documentsCount, logsFolder, seconds };
   } catch (thrown) {
     console.error(String(thrown));
     return undefined;

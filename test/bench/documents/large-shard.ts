@@ -12,7 +12,7 @@ import { startSystems } from "./systems.js";
 
 const slicesCount = 10;
 /** After this time, a copy has trimmed its log and has shrunk its file. */
-const settledMs = logAgeMsMin + 4 * trimIntervalMs;
+export const settledMs: number = logAgeMsMin + 4 * trimIntervalMs;
 
 export async function benchLargeShard(run: Run, corpus: Corpus): Promise<Part> {
   const { isQuick, documentsCount = isQuick ? 100_000 : 1_000_000 } = run;

@@ -28,7 +28,7 @@ const pauseMsMax = 650;
 /** Starts quidditch-node, and OpenSearch with the options of its program, if the run has one. */
 export async function startSystems(
   { lifetime, only, say }: Run,
-  nodesCount: 2 | 3,
+  nodesCount: 1 | 2 | 3,
 ): Promise<System[]> {
   say("starting the clusters");
   const cluster = await ProcessCluster.start(nodesCount === 3 ? 3 : 1, nodesCount);
@@ -41,7 +41,7 @@ export async function startSystems(
 /** Returns undefined if the run has no program for OpenSearch. */
 export async function startOpenSearch(
   lifetime: Lifetime,
-  nodesCount: 2 | 3,
+  nodesCount: 1 | 2 | 3,
 ): Promise<System | undefined> {
   if (opensearchProgram === undefined) return undefined;
   const roles = Array.from({ length: nodesCount }, () => "cluster_manager,data");
