@@ -3,6 +3,8 @@ import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { AppendRequest as _quidditch_replication_AppendRequest, AppendRequest__Output as _quidditch_replication_AppendRequest__Output } from './quidditch/replication/AppendRequest.js';
 import type { AppendResponse as _quidditch_replication_AppendResponse, AppendResponse__Output as _quidditch_replication_AppendResponse__Output } from './quidditch/replication/AppendResponse.js';
+import type { AskRequest as _quidditch_replication_AskRequest, AskRequest__Output as _quidditch_replication_AskRequest__Output } from './quidditch/replication/AskRequest.js';
+import type { AskResponse as _quidditch_replication_AskResponse, AskResponse__Output as _quidditch_replication_AskResponse__Output } from './quidditch/replication/AskResponse.js';
 import type { AwaitVersionRequest as _quidditch_replication_AwaitVersionRequest, AwaitVersionRequest__Output as _quidditch_replication_AwaitVersionRequest__Output } from './quidditch/replication/AwaitVersionRequest.js';
 import type { AwaitVersionResponse as _quidditch_replication_AwaitVersionResponse, AwaitVersionResponse__Output as _quidditch_replication_AwaitVersionResponse__Output } from './quidditch/replication/AwaitVersionResponse.js';
 import type { ChainHead as _quidditch_replication_ChainHead, ChainHead__Output as _quidditch_replication_ChainHead__Output } from './quidditch/replication/ChainHead.js';
@@ -46,6 +48,8 @@ export interface ProtoGrpcType {
     replication: {
       AppendRequest: MessageTypeDefinition<_quidditch_replication_AppendRequest, _quidditch_replication_AppendRequest__Output>
       AppendResponse: MessageTypeDefinition<_quidditch_replication_AppendResponse, _quidditch_replication_AppendResponse__Output>
+      AskRequest: MessageTypeDefinition<_quidditch_replication_AskRequest, _quidditch_replication_AskRequest__Output>
+      AskResponse: MessageTypeDefinition<_quidditch_replication_AskResponse, _quidditch_replication_AskResponse__Output>
       AwaitVersionRequest: MessageTypeDefinition<_quidditch_replication_AwaitVersionRequest, _quidditch_replication_AwaitVersionRequest__Output>
       AwaitVersionResponse: MessageTypeDefinition<_quidditch_replication_AwaitVersionResponse, _quidditch_replication_AwaitVersionResponse__Output>
       ChainHead: MessageTypeDefinition<_quidditch_replication_ChainHead, _quidditch_replication_ChainHead__Output>

@@ -129,11 +129,13 @@ export const featureVersions = {
   wallTimes: 25,
   /** `snapshotPolicy.set` keeps the time of a policy that it does not change. */
   repeatedPolicies: 25,
+  /** Data nodes may write disk format 3. No command changes. */
+  diskFormat3: 26,
 } as const;
 
 export type Feature = keyof typeof featureVersions;
 
-export const featureVersionMax = 25;
+export const featureVersionMax = 26;
 
 export function featureVersionProblem(version: number): string | undefined {
   const what = `feature version ${String(version)}`;

@@ -39,6 +39,7 @@ import { StateWatch, type Watch } from "./routing/state-watch.js";
 import { type NodeDeps, startNode } from "./running-node.js";
 import { Stores } from "./stores/stores.js";
 import { claimDirectory, claimAfterOrder } from "./directory-owner.js";
+import type { Engine } from "./engine.js";
 
 /** The additions of a program that serves clients. */
 export interface Extension extends Pick<NodeDeps, "linger"> {
@@ -93,7 +94,7 @@ export async function assembleNode(
   const { handle, surroundings, behaviour, server } = await startNode(options, deps, {
     peerLinks: GrpcReplicationLinks,
     admit: admissionOf(security?.own, plainRoles),
-    checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind, engine.formatMax),
+    checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind, formatMaxOf(engine)),
     open: async (around) => {
       await markDataDirectory(diskFiles, dataDir, engine.kind).then(files.fillReserve);
       await claimDirectory(files, options);
@@ -146,6 +147,10 @@ export async function assembleNode(
     stores,
     fence,
   };
+}
+
+function formatMaxOf(engine: Engine): number | undefined {
+  return engine.useFormat3 === undefined ? engine.formatMax : 3;
 }
 
 /** A node that cannot call the masters learns from their calls that its cluster state is old. */

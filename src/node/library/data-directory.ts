@@ -60,9 +60,13 @@ export async function markedFormat(files: NodeFiles, path: string): Promise<numb
   return mark?.format ?? format;
 }
 
-/** From then on, a program that knows only format 1 refuses the directory. */
-export function markFormat2(files: NodeFiles, path: string, engine: string): Promise<void> {
-  return writeJsonFile(files, join(path, markFile), { format: 2, engine });
+/** From then on, a program that knows only older formats refuses the directory. */
+export function markFormat(
+  files: NodeFiles,
+  path: string,
+  mark: { format: number; engine: string },
+): Promise<void> {
+  return writeJsonFile(files, join(path, markFile), mark);
 }
 
 function refusal(path: string, why: string): FatalError {

@@ -184,6 +184,11 @@ export interface Engine {
   /** The newest disk format that the engine can create and convert to. Default: 1. */
   readonly formatMax?: number;
   /**
+   * Lets the stores of format 2 write bytes that release 0.7 cannot read. The library calls it when
+   * the masters have allowed that, and the data directory has a durable mark for format 3.
+   */
+  useFormat3?(): void;
+  /**
    * Opens the store in an existing folder, or creates it durably if the folder is empty. The
    * library deletes a store by removing its folder.
    */

@@ -46,6 +46,8 @@ export const recentStepBytesMax: number = 24 * 2 ** 20;
 export interface BlockSizes {
   /** Size of the documents that are compressed together. */
   readonly pageBytesTarget: number;
+  /** Size of the sources with which a segment compresses its pages. 0 for none. */
+  readonly sampleBytes: number;
   /** The recent rows are sealed when they have this many documents or removals, or this size. */
   readonly blockChangesCount: number;
   readonly blockBytes: number;
@@ -60,6 +62,7 @@ export interface BlockSizes {
 
 export const defaultBlockSizes: BlockSizes = {
   pageBytesTarget: 16_384,
+  sampleBytes: 65_536,
   blockChangesCount: 4096,
   blockBytes: 2 * 2 ** 20,
   segmentSlotsMax: slotsMax,

@@ -14,6 +14,10 @@ export const searchWaitMs = 8000;
 export const pendingPauseMs = 200;
 /** Number of shards that one search uses at the same time. */
 export const searchedShardsCountMax = 32;
+/** Time for which a search waits for a node to say which of its shards can be skipped. */
+export const skipCheckMs = 500;
+/** A thread gets at least so many of the documents that a search fetches from one shard. */
+export const fetchedHitsCountMin = 50;
 /** Data streams that one request for statistics searches at the same time. */
 export const searchedStreamsCountMax = 4;
 /** Each of these shards gets a copy of the query, so a large query uses fewer of them. */
@@ -161,7 +165,14 @@ export const relaxedResidentBytesMax: number = 432 * 2 ** 20;
 export const urgentResidentBytesMin: number = 768 * 2 ** 20;
 /** Per thread: size of the pages that its heap keeps after it has shrunk. */
 export const threadFreePagesBytesMax: number = 64 * 2 ** 20;
+/** V8's default for the young generation would let each thread keep much more garbage. */
+export const youngMibs = { usual: 6, search: 24 } as const;
+/** Below this resident memory of the node, a thread that searches may keep more garbage and more decoded parts. */
+export const spareResidentBytesMax: number = 640 * 2 ** 20;
+export const searchGarbageBytesMax: number = 64 * 2 ** 20;
 export const garbageCheckMs = 50;
+/** The same for a thread that keeps many decoded parts, and has no calls. */
+export const idleCacheCheckMs = 250;
 /** Calls that a thread has received and not answered. */
 export const sentCallsCountMax = 3;
 /** Per pool: threads that can be added while all others are stalled. */
@@ -177,10 +188,10 @@ export const stopMsMax = 25_000;
 export const cachedPartsBytesMax: number = 40 * 2 ** 20;
 export const viewsBytesMax: number = 16 * 2 ** 20;
 /** A thread that searches many documents keeps more decoded parts. */
-export const cachedBytesPerDocument = 8;
+export const cachedBytesPerDocument = 48;
 export const searchedPartsBytesMax: number = 80 * 2 ** 20;
 /** Above this resident memory of the node, the threads keep few decoded parts. */
-export const cachingResidentBytesMax: number = 640 * 2 ** 20;
+export const cachingResidentBytesMax: number = 704 * 2 ** 20;
 /** Per node: unsealed blocks, apart from the first one of each copy, above which large copies wait. */
 export const recentBlocksCountMax = 22;
 /** A copy that fills each block within this time, and has had no search, seals many blocks at once. */

@@ -19,6 +19,22 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     foundBy: "directory mark",
   },
   {
+    name: "format-3-precedes-upgrade-finish",
+    needs: "mastersLast",
+    file: "master/api/operations/node-registration.ts",
+    find: "state.featureVersion >= featureVersions.diskFormat3",
+    replace: "featureVersions.diskFormat3 > 0",
+    foundBy: "way back",
+  },
+  {
+    name: "format-3-precedes-the-mark",
+    needs: "newCluster",
+    file: "node/library/replication/directory-format.ts",
+    find: "this.#write(3)",
+    replace: "this.#write(2)",
+    foundBy: "directory mark",
+  },
+  {
     name: "failed-conversion-is-not-repeated",
     needs: "mastersLast",
     file: "node/library/replication/conversions.ts",

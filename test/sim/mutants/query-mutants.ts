@@ -73,8 +73,8 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "search-hides-a-failed-shard",
     file: "node/server/requests/searches.ts",
-    find: "failures[shardRank] = { ...shard, error: result };",
-    replace: "if (shard.point) failures[shardRank] = { ...shard, error: result };",
+    find: "if (error !== undefined) this.#failures",
+    replace: "if (error !== undefined && shard.point) this.#failures",
     foundBy: "missing shard",
   },
   {
@@ -82,6 +82,34 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     file: "node/server/requests/searches.ts",
     find: "if (overload !== undefined) postponed",
     replace: "if (firstOverload !== undefined) postponed",
+    foundBy: "plain scan",
+  },
+  {
+    name: "skips-a-shard-without-a-reply",
+    file: "node/server/requests/search-phases.ts",
+    find: "!excluded.equals(replies[at] ?? Buffer.of())",
+    replace: "replies[at]?.length > 0 && !excluded.equals(replies[at])",
+    foundBy: "missing shard",
+  },
+  {
+    name: "skips-shards-of-a-global-aggregation",
+    file: "node/search/aggregations/parse.ts",
+    find: "place.needs.readsOthers = true",
+    replace: "place.needs.readsOthers = false",
+    foundBy: "plain scan",
+  },
+  {
+    name: "bounds-outlive-a-write",
+    file: "node/server/sqlite/value-bounds.ts",
+    find: "this.#batchesCount += 1;",
+    replace: "",
+    foundBy: "plain scan",
+  },
+  {
+    name: "winner-lacks-its-inner-aggregations",
+    file: "node/search/aggregations/buckets/top-terms.ts",
+    find: "throw new MissingInnerError();",
+    replace: ";",
     foundBy: "plain scan",
   },
 ];

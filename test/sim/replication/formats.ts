@@ -26,6 +26,7 @@ export const requiredOfFormats: readonly string[] = [
   "field mixed",
   "guess replaced",
   "older node",
+  "format 3",
   "recovery: later stored page",
   "log: conversion-failed",
 ];
@@ -112,8 +113,11 @@ export class Formats {
   async #step(): Promise<void> {
     const [scene, random] = [this.#scene, this.#random];
     pick(random, scene.nodes).lacksSpaceToConvert = chance(random, 0.2);
-    if (chance(random, 0.3))
-      await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    if (chance(random, 0.3)) {
+      const isFirst = scene.state.featureVersion < featureVersions.diskFormats;
+      const featureVersion = isFirst ? featureVersions.diskFormat3 - 1 : featureVersionMax;
+      await scene.propose({ kind: "cluster.upgrade", featureVersion });
+    }
     const old = scene.nodes.find((node) => node.format2 === undefined && node.isUp);
     if (old !== undefined) {
       runFault(scene, "upgrade of a node", () => {
@@ -139,8 +143,29 @@ export class Formats {
     const onUnmarked = (): void => {
       this.#scene.findings.add("directory mark", `${node.nodeId} writes format 2 without it`);
     };
+    const onFormat3 = (): void => {
+      const { findings, coverage, cluster } = this.#scene;
+      coverage.count("format 3");
+      const isFinished =
+        this.firstFeatureVersion >= featureVersions.diskFormat3 ||
+        cluster.plane.appliedCommands.some(
+          (one) =>
+            one.kind === "cluster.upgrade" && one.featureVersion >= featureVersions.diskFormat3,
+        );
+      findings.expect(isFinished, "way back", () => `${node.nodeId} uses format 3 too early`);
+      findings.expect(
+        node.markedFormat === 3,
+        "directory mark",
+        () => `${node.nodeId} lacks that of format 3`,
+      );
+    };
     checkStoreRecords(this.#scene, node);
-    node.format2 = { fieldOf, onUnmarked, conversionMs: pick(this.#random, [50, 2000, 12_000]) };
+    node.format2 = {
+      fieldOf,
+      onUnmarked,
+      onFormat3,
+      conversionMs: pick(this.#random, [50, 2000, 12_000]),
+    };
   }
 
   #upgrade(node: LibraryNode): void {

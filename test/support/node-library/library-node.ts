@@ -78,6 +78,8 @@ export interface Format2Options {
   readonly conversionMs: number;
   /** Called if the engine writes format 2 into a directory that release 0.6 would accept. */
   readonly onUnmarked: () => void;
+  /** Called when the engine may write bytes that release 0.7 cannot read. */
+  readonly onFormat3?: () => void;
 }
 
 export interface SnapshotOptions {
@@ -163,10 +165,12 @@ export class LibraryNode {
 
   /** True if release 0.6 would refuse the data directory. */
   get isMarked(): boolean {
-    return (
-      this.files.peek(join(dataDirectory, "data-node.json"))?.toString().includes('"format": 2') ===
-      true
-    );
+    return this.markedFormat > 1;
+  }
+
+  get markedFormat(): number {
+    const mark = this.files.peek(join(dataDirectory, "data-node.json"))?.toString() ?? "";
+    return Number(/"format": (\d+)/.exec(mark)?.[1] ?? 1);
   }
 
   get isStarting(): boolean {
@@ -287,8 +291,8 @@ export class LibraryNode {
     if (lifetime === undefined || node === undefined || method === this.refusedMethod) {
       throw new CallError(status.UNAVAILABLE, "connection refused");
     }
-    // Only requests of the replication service have the field `target`.
-    const isDataService = !("target" in request);
+    // Only requests of the replication service have a target.
+    const isDataService = !("target" in request || "targets" in request);
     const { service } = isDataService ? wire.DataService : replicationService;
     const handlers: unknown = isDataService ? node.data : node.replication;
     const handler = (handlers as Record<string, UnaryCall<object, object>>)[method];
@@ -312,6 +316,7 @@ export class LibraryNode {
       onFormat2: () => {
         if (!this.isMarked) options.onUnmarked();
       },
+      onFormat3: () => options.onFormat3?.(),
     };
   }
 

@@ -24,7 +24,8 @@ import {
 import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node/library/files.js";
 import { compareIds } from "../../../src/node/library/replication/shard-log.js";
 import { decodeCommand } from "../../../src/node/server/points/commands.js";
-import { type MemoryPointsDeps, memoryPointsOf, searchDocuments } from "./memory-points.js";
+import { type MemoryPointsDeps, memoryPointsOf } from "./memory-points.js";
+import { MemoryPhases } from "./memory-phases.js";
 
 export interface MemoryStore {
   readonly documents: Map<string, StoredDocument>;
@@ -46,6 +47,7 @@ export interface Format2Deps {
   readonly convert: () => Promise<void>;
   /** Called before the engine writes files of format 2. */
   readonly onFormat2: () => void;
+  readonly onFormat3?: () => void;
   /** Called before an empty store gets its files. */
   readonly onCreatingFiles?: () => void;
 }
@@ -86,7 +88,14 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
     });
   const openEmpty: Engine["openEmpty"] = (folder, _onDamage, context) =>
     openEmptyStore(deps, folder, context);
-  return { ...engine, formatMax: 2, preparerOf, openEmpty };
+  const { onFormat3 } = format2;
+  return {
+    ...engine,
+    formatMax: 2,
+    preparerOf,
+    openEmpty,
+    ...(onFormat3 && { useFormat3: onFormat3 }),
+  };
 }
 
 export function newStore(format: number): MemoryStore {
@@ -163,6 +172,7 @@ function asShardStore(
   const readAll = (): Promise<StoredDocument[]> =>
     readFromDisk(() => [...store.documents.values()]);
   const points = deps.points && memoryPointsOf(deps.points, readAll);
+  const phases = new MemoryPhases(() => store.documents.values(), deps.points?.newId());
   return {
     get sizes() {
       // The constant 1 is the size of an empty store.
@@ -175,16 +185,17 @@ function asShardStore(
       return sizes;
     },
     progress: () => readFromDisk(() => store.progress),
-    apply: async (batch) => {
-      assert(!isApplying, "batches do not overlap");
-      isApplying = true;
-      await wait?.("apply");
-      if (store.isDamaged) throw new DamagedStoreError("a checksum is wrong");
-      applyBatch(store, batch);
-      deps.onBatch?.(store, batch, folder);
-      await wait?.("applied");
-      isApplying = false;
-    },
+    apply: (batch) =>
+      phases.bounds.during(async () => {
+        assert(!isApplying, "batches do not overlap");
+        isApplying = true;
+        await wait?.("apply");
+        if (store.isDamaged) throw new DamagedStoreError("a checksum is wrong");
+        applyBatch(store, batch);
+        deps.onBatch?.(store, batch, folder);
+        await wait?.("applied");
+        isApplying = false;
+      }),
     read: (ids, bytesTarget) =>
       readFromDisk(() => {
         const found = ids.map((id) => store.documents.get(id));
@@ -207,9 +218,10 @@ function asShardStore(
       readFromDisk(() => store.log.filter(({ requestId }) => ids.includes(requestId))),
     search: (query) => {
       const sent = decodeCommand(query);
+      if (sent?.command.is === "ranges") return phases.checkRanges(sent.command, readAll);
       if (points && sent && sent.command.is !== "cancel")
         return points.run(sent.command, sent.payload);
-      return readFromDisk(() => searchStore(store, query));
+      return readFromDisk(() => searchStore(store, phases, query));
     },
     get hasPoints() {
       return points?.isEmpty === false;
@@ -249,9 +261,13 @@ function asShardStore(
 }
 
 /** A query that is not a JSON object finds all documents. */
-function searchStore({ documents }: MemoryStore, query: Uint8Array): Uint8Array {
+function searchStore(
+  { documents }: MemoryStore,
+  phases: MemoryPhases,
+  query: Uint8Array,
+): Uint8Array {
   if (query.length === 0) throw new Error("the query is empty");
-  if (query[0] === "{".charCodeAt(0)) return searchDocuments([...documents.values()], query);
+  if (query[0] === "{".charCodeAt(0)) return phases.search(query);
   return Buffer.from(JSON.stringify(documentLinesOf(documents.values())));
 }
 

@@ -23,7 +23,7 @@ import { randomSource } from "../../unit/node/search/model/inputs.js";
 import { diceOf } from "../node/dice.js";
 
 /** All documents of a copy at one time, with their texts. A deletion marker has no source. */
-export type CopyState = readonly Hit[];
+export type CopyState = readonly (Hit & { readonly number?: number | undefined })[];
 /** The coordinator ignores the state. A test computes the expected response from it. */
 export type ResultWithState = ShardResult & { readonly state?: CopyState };
 
@@ -32,37 +32,54 @@ const long = { type: "long" };
 /** The fields of `randomSource` stay unmapped, so no random query is rejected. */
 const properties = {
   id: long,
+  sequence: long,
   one: long,
   many: long,
   word: { type: "keyword" },
   title: { type: "text" },
+  tokens: { type: "keyword" },
 };
-const mapping = new Mapping({ ...emptyRules, mapping: { properties } });
+export const mapping: Mapping = new Mapping({ ...emptyRules, mapping: { properties } });
 const segmentSlotsMax = 16;
 /** The sources have more unmapped paths, so some of their columns are derived. */
 const outsidePathsMax = 4;
 
-export function jsonSourceOf({ id, source }: Hit): Source & { readonly title: string } {
+export function jsonSourceOf({
+  id,
+  source,
+  sequence,
+}: Hit): Source & {
+  readonly title: string;
+  readonly sequence: number;
+  readonly tokens: readonly string[];
+} {
   const dice = diceOf(crc32(`${id} ${source}`));
   const title = dice.some(1, 3, () => dice.pick(titleWords)).join(" ");
-  return { ...randomSource(dice, 0), ...sourceOf(dice, crc32(id)), title };
+  const fields = { ...randomSource(dice, 0), ...sourceOf(dice, crc32(id)), title };
+  return { ...fields, sequence, tokens: dice.some(0, 12, () => `t${dice.below(40)}`) };
 }
 
-export function searchState(state: CopyState, request: ShardRequest): ResultWithState {
+export function searchState(
+  state: CopyState,
+  request: ShardRequest,
+  storeId?: string,
+): ResultWithState {
   const shard = {
     segments: [...segmentsOf(state)],
     documentsCount: state.filter(({ source }) => source !== undefined).length,
     mapping,
     nowMs: 0,
+    storeId,
     outsidePathsMax,
     checkTime: (): void => undefined,
   };
   return { ...searchSegments(shard, request), state };
 }
 
-function* segmentsOf(state: CopyState): Generator<MarkedSegment> {
+export function* segmentsOf(state: CopyState): Generator<MarkedSegment> {
   const cache = new PartCache(Infinity);
-  const all = state.map((hit, number) => {
+  const all = state.map((hit, at) => {
+    const { number = at } = hit;
     if (hit.source === undefined) return { ...hit, number, body: undefined };
     return { ...hit, number, body: bodyOf(Buffer.from(JSON.stringify(jsonSourceOf(hit)))) };
   });

@@ -1,7 +1,11 @@
 /** Converts a store under writes, and lets a test interrupt each step. */
 import { assertDefined } from "../../../src/common/base/assert.js";
 import { emptyRules } from "../../../src/node/search/fields/index-rules.js";
-import { createSqliteEngine, type SqliteEngine } from "../../../src/node/server/sqlite/engine.js";
+import {
+  createSqliteEngine,
+  type SqliteEngine,
+  type SqliteEngineOptions,
+} from "../../../src/node/server/sqlite/engine.js";
 import { ParsedRules } from "../../../src/node/server/sqlite/parsed-rules.js";
 import { preparerFor } from "../../../src/node/server/sqlite/prepare.js";
 import type { SqliteStore } from "../../../src/node/server/sqlite/store.js";
@@ -12,13 +16,21 @@ const rules = { ...emptyRules, format: 1, createdFormat: 1 };
 const prepare = preparerFor(new ParsedRules(rules));
 
 /** With this engine, the conversion of 20 documents has several pages and segments. */
-export function convertingEngine(): SqliteEngine {
+export function convertingEngine(options: Partial<SqliteEngineOptions> = {}): SqliteEngine {
   return createSqliteEngine({
+    ...options,
     rulesOf: () => Promise.resolve(rules),
     blockSizes: { ...tinyBlocks, pageBytesTarget: 40 },
     writeThreadsCount: 1,
     searchThreadsCount: 1,
   });
+}
+
+/** It begins at once to rewrite the segments of format 2. */
+export function rewritingEngine(options: Partial<SqliteEngineOptions> = {}): SqliteEngine {
+  const engine = convertingEngine({ ...options, quietMs: 5 });
+  engine.useFormat3();
+  return engine;
 }
 
 export async function roundOf(store: SqliteStore): Promise<number> {

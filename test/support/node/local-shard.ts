@@ -1,4 +1,5 @@
 /** One shard copy in the calling thread. The caller decides when its blocks and its mapping change. */
+import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,7 +20,7 @@ import { Connection } from "../../../src/node/server/database/connection.js";
 import { monotonicMs } from "../../../src/node/server/database/deadline.js";
 import { createIfMissing, databaseNameOf } from "../../../src/node/server/database/files.js";
 import { indexAll } from "../../../src/node/server/format-1/writing.js";
-import { newFields } from "../../../src/node/server/format-2/reading.js";
+import { newFields, bounds } from "../../../src/node/server/format-2/reading.js";
 import { build, type Goal } from "../../../src/node/server/format-2/rebuilding.js";
 import { forgetView } from "../../../src/node/server/format-2/views.js";
 import { applyRebuilt } from "../../../src/node/server/format-2/writing.js";
@@ -31,6 +32,10 @@ import { propertiesOf, toMappingTree } from "../../../src/master/state/mappings/
 import { parseMapping } from "../../../src/master/state/mappings/requested-mapping.js";
 import type { IndexMetadata } from "../../../src/common/model/model.js";
 import { tinyBlocks } from "./tiny-blocks.js";
+import { ValueBounds } from "../../../src/node/server/sqlite/value-bounds.js";
+import type { RangesCommand } from "../../../src/node/server/points/commands.js";
+import type { ColumnName } from "../../../src/node/search/fields/rule.js";
+import type { KeyRange } from "../../../src/node/search/fields/keys.js";
 
 /** Returns a mapping as the masters store it. */
 export function storedMapping(given: unknown): JsonObject {
@@ -47,6 +52,9 @@ export class LocalShard {
   readonly #connections = new Map<string, Connection>();
   #parsed: ParsedRules;
   #nextSequence = 0;
+  #buildsCount = 0;
+  #storeId = randomUUID();
+  #bounds = new ValueBounds();
 
   constructor(rules: Partial<IndexRules> = {}, storeFormat = 2) {
     this.#parsed = new ParsedRules({ ...emptyRules, ...rules });
@@ -93,7 +101,12 @@ export class LocalShard {
 
   /** Returns a function that commits the result, and returns the next `belowNumber`. */
   build(goal: Goal): () => number | undefined {
-    const built = build(this.#connection("builder"), goal, this.#parsed.mapping, this.sizes);
+    // Each shard gets segments of both formats.
+    const format = goal.is === "conversion" || ++this.#buildsCount % 3 > 0 ? 3 : 2;
+    const built = build(this.#connection("builder"), goal, this.#parsed.mapping, {
+      sizes: this.sizes,
+      format,
+    });
     return () => {
       if (built !== undefined) applyRebuilt(this.#connection("writer"), built.rebuilt);
       return built?.belowNumber;
@@ -116,7 +129,12 @@ export class LocalShard {
   search(given: Partial<ShardRequest>, searcher = "searcher"): ShardResult {
     const request = decodeRequest(encodeRequest({ size: 1000, includesSources: false, ...given }));
     const untilMs = monotonicMs() + (request.timeoutMs ?? Infinity);
-    const options = { untilMs, sizes: this.sizes, includesUnindexed: false };
+    const options = {
+      untilMs,
+      sizes: this.sizes,
+      includesUnindexed: false,
+      storeId: this.#storeId,
+    };
     try {
       const connection = this.#connection(searcher);
       return decodeResult(
@@ -139,7 +157,27 @@ export class LocalShard {
       : `${result.type}: ${result.reason}`;
   }
 
+  /** Like {@link apply}, but the bounds notice it, and `during` runs before it ends. */
+  applyInSteps(changes: Partial<StoreBatch>, during: () => Promise<unknown>): Promise<void> {
+    return this.#bounds.during(async () => {
+      await during();
+      this.apply(changes);
+    });
+  }
+
+  /** True if the bounds of its fields show that no document matches. */
+  async excludes(command: RangesCommand): Promise<boolean> {
+    const { mapping } = this.#parsed;
+    const options = { untilMs: Infinity, sizes: this.sizes };
+    const read = (column: ColumnName): Promise<KeyRange | undefined> =>
+      Promise.resolve(bounds(this.#connection("searcher"), column, mapping, options));
+    for (const range of this.#parsed.rangesOf(command))
+      if (await this.#bounds.excludes(range, this.#parsed, read)) return true;
+    return false;
+  }
+
   restart(): void {
+    [this.#storeId, this.#bounds] = [randomUUID(), new ValueBounds()];
     for (const connection of this.#connections.values()) {
       forgetView(connection);
       connection.database.close();

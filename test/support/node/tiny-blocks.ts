@@ -3,6 +3,7 @@ import type { BlockSizes } from "../../../src/node/search/limits.js";
 
 export const tinyBlocks: BlockSizes = {
   pageBytesTarget: 150,
+  sampleBytes: 100,
   blockChangesCount: 4,
   blockBytes: 4000,
   segmentSlotsMax: 16,

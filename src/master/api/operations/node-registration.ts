@@ -22,7 +22,12 @@ import {
   type NodeRecord,
 } from "../../../common/model/model.js";
 import { requireValid } from "../../state/commands.js";
-import { featureByCapability, isDecodable, upgradeNeeded } from "../../state/versions.js";
+import {
+  featureByCapability,
+  isDecodable,
+  upgradeNeeded,
+  featureVersions,
+} from "../../state/versions.js";
 import type { HandlerRequest, HandlerResponse } from "../../../common/net/protocol/methods.js";
 import { callBudgetDefaultMs, heartbeatForwardMs, registerRetryMs } from "../limits.js";
 import { errorForClient } from "../retirement.js";
@@ -237,7 +242,11 @@ export async function nodeHeartbeat(
       registered &&
       !deps.lateCapabilities.takeDue(known, state) &&
       !lacksCapability(known, request.capabilities, state),
-    ...(registered && mayUseFormat2(state, known) && { allowed_disk_format: 2 }),
+    ...(registered &&
+      mayUseFormat2(state, known) && {
+        allowed_disk_format: 2,
+        ...(state.featureVersion >= featureVersions.diskFormat3 && { allows_disk_format_3: true }),
+      }),
     cluster_version: state.version,
     cluster_uuid: publicUuidOf(state),
     ...plainTextField(deps),

@@ -48,6 +48,7 @@ export function watchedEngine(engine: Engine, watch: DiskWatch, dataDir: string)
   return {
     kind: engine.kind,
     formatMax: engine.formatMax ?? 1,
+    ...(engine.useFormat3 && { useFormat3: engine.useFormat3.bind(engine) }),
     ...(engine.preparerOf && { preparerOf: engine.preparerOf.bind(engine) }),
     open: async (storeFolder, onDamage, context) => {
       const place = placeOf(storeFolder);

@@ -72,10 +72,14 @@ export function withLocalCalls(
 ): Pick<ReplicationLinks, "call"> {
   return {
     call: (address, method, request, limits) =>
-      (request as { readonly target: Target | null }).target?.node_id === nodeId
+      firstTargetOf(request as Request<Method>)?.node_id === nodeId
         ? limited(calls[method](request), limits, clock)
         : links.call(address, method, request, limits),
   };
+}
+
+function firstTargetOf(request: Request<Method>): Target | null | undefined {
+  return "targets" in request ? request.targets[0] : request.target;
 }
 
 async function limited<Result>(

@@ -1,10 +1,11 @@
 /**
  * The disk format that a node may use.
  *
- * Invariant: the data directory has a durable mark before any store in it has format 2.
+ * Invariant: the data directory has a durable mark before any store in it has format 2, and
+ * before the engine may use format 3.
  */
 import { Mutex } from "../async.js";
-import { markedFormat, markFormat2 } from "../data-directory.js";
+import { markedFormat, markFormat } from "../data-directory.js";
 import type { Engine } from "../engine.js";
 import type { NodeFiles } from "../files.js";
 
@@ -13,21 +14,22 @@ export class DirectoryFormat {
   readonly isSupported: boolean;
   readonly #files: NodeFiles;
   readonly #path: string;
-  readonly #kind: string;
+  readonly #engine: Engine;
   readonly #writes = new Mutex();
   #format = 1;
   #isAllowed = false;
+  #isRaising = false;
 
-  constructor(files: NodeFiles, path: string, { kind, formatMax = 1 }: Engine) {
+  constructor(files: NodeFiles, path: string, engine: Engine) {
     this.#files = files;
     this.#path = path;
-    this.#kind = kind;
-    this.isSupported = formatMax >= 2;
+    this.#engine = engine;
+    this.isSupported = (engine.formatMax ?? 1) >= 2;
   }
 
-  /** The format in the mark, which new stores get. */
+  /** The format of new stores. */
   get format(): number {
-    return this.#format;
+    return Math.min(this.#format, 2);
   }
 
   /** True once the masters have allowed format 2. */
@@ -42,6 +44,7 @@ export class DirectoryFormat {
   async load(): Promise<void> {
     this.#format = await markedFormat(this.#files, this.#path);
     this.allow(this.#format);
+    if (this.#format > 2) this.#engine.useFormat3?.();
   }
 
   allow(format = 1): void {
@@ -52,8 +55,20 @@ export class DirectoryFormat {
   mark(): Promise<void> {
     return this.#writes.run(async () => {
       if (!this.needsMark) return;
-      await markFormat2(this.#files, this.#path, this.#kind);
-      this.#format = 2;
+      await this.#write(2);
     });
+  }
+
+  /** The masters must have allowed it. Does nothing unless the directory has format 2. */
+  async useFormat3(): Promise<void> {
+    if (this.#format !== 2 || this.#engine.useFormat3 === undefined || this.#isRaising) return;
+    this.#isRaising = true;
+    await this.#writes.run(() => this.#write(3)).finally(() => (this.#isRaising = false));
+    this.#engine.useFormat3();
+  }
+
+  async #write(format: number): Promise<void> {
+    await markFormat(this.#files, this.#path, { format, engine: this.#engine.kind });
+    this.#format = format;
   }
 }

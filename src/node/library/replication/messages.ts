@@ -23,7 +23,7 @@ export const chainMessages: Pick<Package, "ChainHead" | "ChainObject" | "Documen
   replication;
 
 export const protocolVersion = 1;
-export const methods = ["Write", "Read", "Search", "Append", "Fetch", "Join"] as const;
+export const methods = ["Write", "Read", "Search", "Ask", "Append", "Fetch", "Join"] as const;
 
 export type Method = (typeof methods)[number];
 export type Request<Name extends Method> = Message<`${Name}Request`>;

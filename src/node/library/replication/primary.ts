@@ -126,6 +126,14 @@ export class Primary {
     return { result: bufferOf(result) };
   }
 
+  /** Like {@link search}, without the queue and the statistics. */
+  async ask(query: Uint8Array): Promise<Buffer> {
+    await this.#requireActive();
+    if (this.#group.termAgeMs > termAgeMsMax) await this.#group.confirmed(-1, commitWaitMsMax);
+    const { indexName: name, indexUuid: uuid } = this.#copy.record;
+    return bufferOf(await this.#log.search(query, { name, uuid }));
+  }
+
   async fetch(request: Request<"Fetch">): Promise<Response<"Fetch">> {
     await this.#requirePeer(request);
     return this.#log.exclusively(async () => {

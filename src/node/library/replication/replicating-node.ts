@@ -46,6 +46,7 @@ import {
   type ReplicationLinks,
   required,
   type Target,
+  noBytes,
 } from "./messages.js";
 import { Primary } from "./primary.js";
 import { recordCallsOf } from "./record-calls.js";
@@ -205,6 +206,10 @@ export class ReplicatingNode implements NodeBehaviour {
     },
     Read: async (request) => this.#primaryFor(request.target).read(request),
     Search: async (request) => this.#primaryFor(request.target).search(request),
+    Ask: async ({ targets, query }) => {
+      const ask = async (target: Target): Promise<Buffer> => this.#primaryFor(target).ask(query);
+      return { results: await Promise.all(targets.map((one) => ask(one).catch(() => noBytes))) };
+    },
     Fetch: async (request) => this.#primaryFor(request.target).fetch(request),
     Join: async (request) => this.#primaryFor(request.target).join(request),
     Append: async (request) => append(this.#deps, this.#copyFor(request.target), request),
@@ -224,6 +229,8 @@ export class ReplicatingNode implements NodeBehaviour {
   onHeartbeat(response: ResponseOf<"NodeHeartbeat">): void {
     if (response.cluster_uuid !== this.fence.record.clusterUuid) return;
     this.#directory.allow(response.allowed_disk_format);
+    // After a failure, such as a full disk, the next heartbeat tries again.
+    if (response.allows_disk_format_3 === true) this.#directory.useFormat3().catch(() => undefined);
   }
 
   halt(): void {

@@ -31,6 +31,11 @@ export function withCurrentIndex(
       (await isCurrent(request.target))
         ? calls.Write(request)
         : refusalOf("REFUSAL_NOT_PRIMARY", -1),
+    Ask: async (request) => {
+      if ((await Promise.all(request.targets.map(isCurrent))).every(Boolean))
+        return calls.Ask(request);
+      throw new CallError(status.UNAVAILABLE, oldStateText("the node of the primaries"));
+    },
     Search: async (request) => {
       if (await isCurrent(request.target)) return calls.Search(request);
       throw new CallError(status.UNAVAILABLE, oldStateText("the node of its primary"));

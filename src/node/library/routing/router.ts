@@ -32,6 +32,7 @@ import { RequestScope } from "./request-scope.js";
 import { type IndexRoute, oldStateText, shardOf } from "./routing.js";
 import { type RequestLimits, type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
 import { outcomeOf, ShardWriter } from "./shard-writer.js";
+import { targetOf } from "../replication/replication-deps.js";
 
 /** The work of one request on the items of a shard. */
 interface Task<Item, Result> {
@@ -115,6 +116,35 @@ export class Router implements Documents {
     const limited = { ...name, runMs: name.runMs ?? requestMsMax };
     const response = await this.#ask(limited, "Search", { query: bufferOf(query), ...flags });
     return "reason" in response ? response : { result: "found", bytes: response.result };
+  }
+
+  /** Makes one call to each node, and repeats none. The result of a shard that fails is empty. */
+  async askShards(
+    names: readonly ShardName[],
+    query: Uint8Array,
+    deadlineMs: number,
+  ): Promise<Uint8Array[]> {
+    const { routing, links } = this.#deps;
+    const results = names.map((): Uint8Array => noBytes);
+    const asked = names.flatMap((name, at) => {
+      const route = routing.find(name.indexName);
+      const primary =
+        route?.uuid === name.indexUuid && !route.isClosed ? route.primaryOf(name.shard) : undefined;
+      if (primary === undefined) return [];
+      const version = route?.version === undefined ? {} : { index_version: route.version };
+      return { at, primary, target: { ...targetOf(this.#deps, name, primary.nodeId), ...version } };
+    });
+    const calls = [...Map.groupBy(asked, ({ primary }) => primary.nodeId).values()].map(
+      async (some) => {
+        const request = { targets: some.map(({ target }) => target), query: bufferOf(query) };
+        const limits = { deadlineMs, signal: new AbortController().signal };
+        const response = await links.call(some[0]?.primary.address ?? "", "Ask", request, limits);
+        for (const [position, { at }] of some.entries())
+          results[at] = response.results[position] ?? noBytes;
+      },
+    );
+    await Promise.allSettled(calls);
+    return results;
   }
 
   /** Adds documents and failures to `results`. Returns the IDs that need another call. */

@@ -3,7 +3,6 @@ import { assertDefined } from "../../../common/base/assert.js";
 import { present } from "../matching/matches.js";
 import type { Part, Plan } from "../matching/plan.js";
 import { planOf } from "../matching/planning.js";
-import { allSlots } from "../matching/slots.js";
 import { ColumnQueries } from "../queries/column-queries.js";
 import type { AggregationsRequest, ShardRequest } from "../queries/messages.js";
 import { parseFilteredQuery, parseQuery } from "../queries/parse-query.js";
@@ -19,6 +18,7 @@ import { defaultBucketsCountMax, extraShardBucketsCount, shardResultBytesMax } f
 import { summariesBytesMax } from "./limits.js";
 import { momentsOf } from "./metrics/moments.js";
 import { asRequestError, parseAggregations, type Tree } from "./parse.js";
+import { allSlots } from "../blocks/bytes.js";
 
 export interface AggregatedShard {
   readonly parts: readonly Part[];
@@ -42,7 +42,8 @@ export interface ShardSummaries {
 export interface Evaluated {
   readonly matchesCount: number;
   /** The JSON of {@link ShardSummaries}. */
-  readonly text: string;
+  readonly summaries: string;
+  readonly lacksInner?: true;
 }
 
 /** @throws RequestError */
@@ -54,13 +55,18 @@ export function evaluateAggregations(
   const extraTerms = { areAllowed: true, areUsed: false };
   for (;;) {
     try {
-      const scope = scopeOf(tree, given, shard, extraTerms);
+      const inner = new InnerKeys(shard.request);
+      const scope = { ...scopeOf(tree, given, shard, extraTerms), innerKeysOf: inner.keysOf };
       const documents = matchesOf(shard.plan, shard.parts, scope.budget);
       const result: ShardSummaries = {
         types: tree.sources.map((source) => scope.formatOf(source).type),
         summaries: summariesOf(tree.roots, documents, scope),
       };
-      return { matchesCount: countOf(documents), text: JSON.stringify(result) };
+      return {
+        matchesCount: countOf(documents),
+        summaries: JSON.stringify(result),
+        ...(inner.isDeferred && { lacksInner: true }),
+      };
     } catch (error) {
       if (!(error instanceof BudgetError && extraTerms.areUsed)) throw asRequestError(error);
       // The second attempt sends only `shard_size` terms, and reports the bounds of the error.
@@ -69,12 +75,29 @@ export function evaluateAggregations(
   }
 }
 
+class InnerKeys {
+  isDeferred = false;
+  readonly #request: ShardRequest;
+
+  constructor(request: ShardRequest) {
+    this.#request = request;
+  }
+
+  readonly keysOf: ShardScope["innerKeysOf"] = (position, hasManyTerms) => {
+    const { innerKeys, defersInner = false } = this.#request;
+    if (innerKeys !== undefined) return new Set(innerKeys[position]);
+    if (!defersInner || !hasManyTerms) return undefined;
+    this.isDeferred = true;
+    return new Set();
+  };
+}
+
 function scopeOf(
   tree: Tree,
   { hits, bucketsCountMax = defaultBucketsCountMax }: AggregationsRequest,
   shard: AggregatedShard,
   extraTerms: { readonly areAllowed: boolean; areUsed: boolean },
-): ShardScope {
+): Omit<ShardScope, "innerKeysOf"> {
   const { parts, context } = shard;
   const { indexName = "", filters = [], shardsCount = 2 } = shard.request;
   const budget = new AggregationBudget({

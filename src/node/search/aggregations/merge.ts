@@ -9,6 +9,7 @@ import { type ValueFormat, valueFormatOf } from "./core/value-format.js";
 import type { ShardSummaries } from "./evaluate.js";
 import { mergedBytesMax } from "./limits.js";
 import { asRequestError, type Tree } from "./parse.js";
+import type { Key } from "../fields/keys.js";
 
 export interface MergeOptions extends Pick<BudgetLimits, "bucketsCountMax" | "check"> {
   /** The time that the shards have used. */
@@ -26,14 +27,7 @@ export function* mergeAggregations(
   texts: readonly string[],
   options: MergeOptions,
 ): Steps<Result> {
-  const shards: ShardSummaries[] = [];
-  for (const text of texts) {
-    const isLong = text.length > parsedAtOnceLength;
-    shards.push(
-      (isLong ? yield* jsonValueSteps(text, Number) : JSON.parse(text)) as ShardSummaries,
-    );
-    yield;
-  }
+  const shards = yield* parsedSummaries(texts);
   const formats: (ValueFormat | undefined)[] = [];
   const formatOf = (source: Source): ValueFormat => {
     const types = shards.flatMap((shard) => shard.types[source.position] ?? []);
@@ -52,4 +46,30 @@ export function* mergeAggregations(
   const buckets = shards.map(({ summaries }): Bucket => [0, summaries]);
   yield* withConvertedErrors(mergeChildren(result, tree.roots, buckets, scope), asRequestError);
   return result;
+}
+
+/** Returns the terms of each deferrable aggregation that need their inner aggregations. */
+export function* innerKeysIn(
+  { roots, deferrable }: Tree,
+  texts: readonly string[],
+): Steps<Key[][]> {
+  const shards = yield* parsedSummaries(texts);
+  const keys: Key[][] = [];
+  for (const one of deferrable) {
+    const at = roots.aggregations.findIndex(({ name }) => name === one.name);
+    keys.push(yield* one.winnersOf(shards.map(({ summaries }) => summaries[at])));
+  }
+  return keys;
+}
+
+function* parsedSummaries(texts: readonly string[]): Steps<ShardSummaries[]> {
+  const shards: ShardSummaries[] = [];
+  for (const text of texts) {
+    const isLong = text.length > parsedAtOnceLength;
+    shards.push(
+      (isLong ? yield* jsonValueSteps(text, Number) : JSON.parse(text)) as ShardSummaries,
+    );
+    yield;
+  }
+  return shards;
 }

@@ -69,10 +69,11 @@ const noChildren: Children = { aggregations: [], pipelines: [] };
  * @throws RequestError
  */
 export function parseAggregations(given: unknown, isFinal = false): Tree {
-  const needs: Needs = { sources: [], queries: [], hits: [] };
+  const needs: Needs = { sources: [], queries: [], hits: [], deferrable: [], readsOthers: false };
   const counts = { items: 0, stepsCount: 0, aggregations: 0 };
   try {
-    return { ...needs, roots: childrenOf(given, { needs, parents: [], isFinal, counts }) };
+    const roots = childrenOf(given, { needs, parents: [], isFinal, counts });
+    return { ...needs, roots };
   } catch (error) {
     throw asRequestError(error);
   }
@@ -113,6 +114,7 @@ function namedOf(name: string, given: unknown, place: Place): Named {
   const [type, parse] = parserOf(name, given);
   const options = new Options({ name, type, counts }, given[type]);
   const inner = aggregationsIn(given) ?? {};
+  if (type === "global") place.needs.readsOthers = true;
   let children = noChildren;
   const body = parse(options, {
     ...place,

@@ -1,5 +1,6 @@
 /** Writes and reads the numbers and lists of the disk format. All numbers are whole and not negative. */
 import { Buffer } from "node:buffer";
+import { slotsMax } from "../limits.js";
 
 /** The start and the length of some bytes in a segment. */
 export type Span = readonly [start: number, length: number];
@@ -7,7 +8,12 @@ export type Span = readonly [start: number, length: number];
 /** A list has groups of this size. Each has its minimum, a width in bits, and the differences. */
 const groupLength = 128;
 /** With a higher width, the differences are written as numbers of variable length. */
-const packedBitsMax = 24;
+export const packedBitsMax = 24;
+
+/** No list of numbers below 2^16 is longer. */
+export function shortListBytesMaxOf(count: number): number {
+  return 2 * count + 4 * Math.ceil(count / groupLength);
+}
 
 export class ByteWriter {
   length = 0;
@@ -41,6 +47,12 @@ export class ByteWriter {
     this.length += bytes.length;
   }
 
+  /** Faster than {@link bytes} for a few bytes. */
+  part(bytes: Uint8Array, start: number, end: number): void {
+    const buffer = this.#reserve(end - start);
+    for (let at = start; at < end; at++) buffer[this.length++] = bytes[at] ?? 0;
+  }
+
   /** Writes one byte for each character from `start` on. */
   key(key: string, start = 0): void {
     const buffer = this.#reserve(key.length);
@@ -60,6 +72,11 @@ export class ByteWriter {
     }
   }
 
+  /** Writes the lowest bits of each value, and fills the last byte with zeros. */
+  packed(values: ArrayLike<number>, width: number): void {
+    this.#pack(values, 0, values.length, { min: 0, width });
+  }
+
   #group(values: ArrayLike<number>, start: number, end: number): void {
     let min = values[start] ?? 0;
     let max = min;
@@ -76,6 +93,15 @@ export class ByteWriter {
       for (let at = start; at < end; at++) this.number((values[at] ?? 0) - min);
       return;
     }
+    this.#pack(values, start, end, { min, width });
+  }
+
+  #pack(
+    values: ArrayLike<number>,
+    start: number,
+    end: number,
+    { min, width }: { min: number; width: number },
+  ): void {
     const buffer = this.#reserve(3 * (end - start));
     let { length } = this;
     let bits = 0;
@@ -95,6 +121,18 @@ export class ByteWriter {
       this.#buffer = larger;
     }
     return this.#buffer;
+  }
+}
+
+/** In format 3, a dictionary can have numbers or packed keys, and rare keys list their documents. */
+export type SegmentFormat = 2 | 3;
+
+export class SegmentWriter extends ByteWriter {
+  readonly format: SegmentFormat;
+
+  constructor(format: SegmentFormat = 3) {
+    super();
+    this.format = format;
   }
 }
 
@@ -146,9 +184,18 @@ export class ByteReader {
     return values;
   }
 
-  /** Reads a list that is as long as `values`. */
-  fill<List extends TypedList>(values: List): List {
-    const count = values.length;
+  skipList(count: number): void {
+    for (let start = 0; start < count; start += groupLength) {
+      const length = Math.min(groupLength, count - start);
+      this.number();
+      const width = length === 1 ? 0 : this.number();
+      if (width <= packedBitsMax) this.at += (width * length + 7) >> 3;
+      else for (let at = 0; at < length; at++) this.number();
+    }
+  }
+
+  /** Reads a list into the start of `values`. */
+  fill<List extends TypedList>(values: List, count: number = values.length): List {
     for (let start = 0; start < count; start += groupLength) {
       const length = Math.min(groupLength, count - start);
       const min = this.number() | 0;
@@ -218,4 +265,12 @@ export function firstNotBefore(count: number, isBefore: (at: number) => boolean)
 /** Shares the memory of `bytes`. */
 export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+let everySlot: Uint16Array | undefined;
+
+/** Returns the numbers from 0 on, in shared memory. */
+export function allSlots(count: number): Uint16Array {
+  everySlot ??= new Uint16Array(slotsMax).map((_, slot) => slot);
+  return everySlot.subarray(0, count);
 }

@@ -4,12 +4,12 @@ import { columnIdOf, ignoredColumn, type Indexer } from "../fields/indexers.js";
 import { keyOfText } from "../fields/keys.js";
 import type { ColumnName } from "../fields/rule.js";
 import type { Receiver } from "../fields/source-walker.js";
-import { ByteWriter } from "./bytes.js";
 import type { Cost } from "./collections.js";
 import type { PartCache } from "./part-cache.js";
 import { SegmentBytes } from "./segment-bytes.js";
 import { Column, type ColumnHead, ValueColumnBuilder } from "./value-column.js";
 import { WordColumnBuilder } from "./word-column.js";
+import { SegmentWriter } from "./bytes.js";
 
 /** Columns that exist only in memory. */
 export interface DerivedColumns {
@@ -26,6 +26,7 @@ export class ColumnsBuilder {
   readonly #cost: Cost;
   readonly #isWanted: (column: ColumnName) => boolean;
   readonly #values = new Map<string, ValueColumnBuilder>();
+  readonly #numberIds = new Set<string>();
   readonly #words = new Map<string, WordColumnBuilder>();
 
   constructor(cost: Cost, isWanted: (column: ColumnName) => boolean = () => true) {
@@ -41,12 +42,13 @@ export class ColumnsBuilder {
   }
 
   /** Returns undefined for an empty column. */
-  write(id: string, writer: ByteWriter, slotsCount: number): ColumnHead | undefined {
-    return (this.#values.get(id) ?? this.#words.get(id))?.write(writer, slotsCount);
+  write(id: string, writer: SegmentWriter, slotsCount: number): ColumnHead | undefined {
+    const use = this.#numberIds.has(id) ? "numbers" : "counts";
+    return (this.#values.get(id) ?? this.#words.get(id))?.write(writer, slotsCount, use);
   }
 
   inMemory(cache: PartCache, slotsCount: number): DerivedColumns {
-    const writer = new ByteWriter();
+    const writer = new SegmentWriter();
     const ids = [...this.#values.keys(), ...this.#words.keys()];
     const heads = ids.map((id) => [id, this.write(id, writer, slotsCount)] as const);
     const bytes = SegmentBytes.inMemory(cache, Buffer.from(writer.written));
@@ -78,6 +80,7 @@ export class ColumnsBuilder {
   #adderOf({ column, analyzer }: Indexer): (key: string) => void {
     const id = columnIdOf(column);
     if (analyzer === undefined) {
+      if (column.kind === "number" || column.kind === "date") this.#numberIds.add(id);
       const values = this.#valuesOf(id);
       return (key) => {
         values.add(this.slot, key);

@@ -8,13 +8,14 @@ import { indexersOf, type Shape } from "../fields/indexers.js";
 import { keyOfText } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import { type Receiver, SourceWalker } from "../fields/source-walker.js";
-import type { ByteWriter } from "./bytes.js";
 import type { Cost } from "./collections.js";
 import { ColumnsBuilder } from "./columns-builder.js";
-import { type DictionaryHead, writeDictionary } from "./dictionary.js";
+import { type DictionaryHead } from "./dictionary.js";
 import { type Sample, samplerOf } from "./samples.js";
 import { Signatures } from "./signatures.js";
 import type { ColumnHead } from "./value-column.js";
+import { writeDictionary } from "./key-dictionary.js";
+import type { SegmentWriter } from "./bytes.js";
 
 export interface FieldsHead {
   /** The payload of a path is a list of {@link Sample}s, as JSON. */
@@ -59,7 +60,7 @@ export class FieldsBuilder {
     this.#walker.walk(source);
   }
 
-  write(writer: ByteWriter, slotsCount: number): FieldsHead {
+  write(writer: SegmentWriter, slotsCount: number): FieldsHead {
     const columns = new Map<string, StoredColumn>();
     for (const { id, signature } of this.#signatures.entries()) {
       columns.set(id, { signature, head: this.#columns.write(id, writer, slotsCount) });
@@ -94,7 +95,7 @@ export class FieldsBuilder {
   }
 }
 
-function writeAsJson(writer: ByteWriter, values: ReadonlyMap<string, unknown>): DictionaryHead {
+function writeAsJson(writer: SegmentWriter, values: ReadonlyMap<string, unknown>): DictionaryHead {
   const byKey = new Map([...values].map(([name, value]) => [keyOfText(name), value]));
   const keys = [...byKey.keys()].sort();
   return writeDictionary(writer, keys, (ordinal) => {

@@ -15,7 +15,7 @@ export function bytesOf({ id, body }: StoredDocument): number {
   return 8 + id.length + (body?.length ?? 0);
 }
 
-export function encodePage(documents: readonly NumberedDocument[]): Buffer {
+export function encodePage(documents: readonly NumberedDocument[], sample?: Buffer): Buffer {
   const writer = new ByteWriter(documents.reduce((sum, one) => sum + bytesOf(one), 64));
   const ids = documents.map(({ id }) => keyOfText(id));
   writer.number(documents.length);
@@ -27,11 +27,10 @@ export function encodePage(documents: readonly NumberedDocument[]): Buffer {
   writer.list(documents.map(({ body }) => body?.length ?? 0));
   for (const id of ids) writer.key(id);
   for (const { body } of documents) if (body !== undefined) writer.bytes(body);
-  return compressed(writer.written);
+  return compressed(writer.written, sample);
 }
 
 export class Page {
-  readonly encoded: Buffer;
   readonly numbers: readonly number[];
   readonly sequences: readonly number[];
   /** The size without compression. */
@@ -42,11 +41,15 @@ export class Page {
   readonly #bodyEnds: readonly number[];
   readonly #ids: string;
   readonly #bodies: Buffer;
+  readonly #plain: Buffer;
+  /** Undefined if it can need the sample of its segment. */
+  readonly #encoded: Buffer | undefined;
 
-  constructor(encoded: Buffer) {
-    const reader = new ByteReader(decompressed(encoded));
+  constructor(encoded: Buffer, sample?: Buffer, plain: Buffer = decompressed(encoded, sample)) {
+    const reader = new ByteReader(plain);
     const count = reader.number();
-    this.encoded = encoded;
+    this.#plain = reader.buffer;
+    this.#encoded = sample === undefined ? encoded : undefined;
     this.bytes = reader.buffer.length;
     this.numbers = reader.list(count);
     this.sequences = reader.list(count);
@@ -62,7 +65,19 @@ export class Page {
   /** For a cache. A page with a large document would displace more useful parts. */
   get cachedBytes(): number {
     if (this.bytes > cachedPageBytesMax) return Infinity;
-    return this.bytes + this.encoded.buffer.byteLength + 64 * this.numbers.length;
+    return (
+      this.#plain.buffer.byteLength +
+      (this.#encoded?.buffer.byteLength ?? 0) +
+      64 * this.numbers.length
+    );
+  }
+
+  /** A large page gains too little from a sample. Without one, it can be read with any sample. */
+  encodedWith(sample: Buffer | undefined): Buffer {
+    const usesSample = sample !== undefined && this.bytes <= cachedPageBytesMax;
+    return usesSample
+      ? compressed(this.#plain, sample)
+      : (this.#encoded ?? compressed(this.#plain));
   }
 
   idAt(at: number): string {

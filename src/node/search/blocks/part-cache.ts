@@ -18,7 +18,7 @@ const entryBytes = 500;
 
 /** Small parts, such as the limits of scores, save the most work for each byte. */
 const smallBytesMax = 2000;
-const smallChancesCount = 8;
+const chancesCounts = { small: 8, large: 2 };
 
 /**
  * Removes random entries that were not used lately. A search visits all segments in turn, so a
@@ -32,6 +32,10 @@ export class PartCache {
 
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
   }
 
   add(entry: Entry): void {
@@ -56,7 +60,7 @@ export class PartCache {
 }
 
 function chancesCountOf(bytes: number): number {
-  return bytes <= smallBytesMax ? smallChancesCount : 1;
+  return bytes <= smallBytesMax ? chancesCounts.small : chancesCounts.large;
 }
 
 /** The entries of one owner. */
@@ -87,6 +91,10 @@ export class CachedParts {
         bagPosition: -1,
       });
     return value;
+  }
+
+  has(key: PartKey): boolean {
+    return this.#entries.has(key);
   }
 
   clear(): void {

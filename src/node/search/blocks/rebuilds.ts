@@ -13,7 +13,7 @@ import type { Mapping } from "../fields/mapping.js";
 import type { BlockSizes } from "../limits.js";
 import type { BlockWriter, Root, SealedSegment } from "./layout.js";
 import type { MarkedSegment } from "./marked-segment.js";
-import { buildSegment, type BuiltSegment, type KeptPage } from "./segment-builder.js";
+import type { BuiltSegment, KeptPage, BuildResult } from "./segment-builder.js";
 import type { PlacedPage } from "./segment.js";
 import { SegmentFields } from "./segment-fields.js";
 import type { ShardView } from "./shard-view.js";
@@ -36,6 +36,8 @@ export interface Rebuilt {
   /** By the position of a segment that stays. */
   readonly changes: ReadonlyMap<number, SegmentChange>;
 }
+
+type Builder = <Kept extends KeptPage>(pages: Iterable<Kept>) => BuildResult<Kept>;
 
 interface SegmentChange {
   readonly bits: Uint8Array;
@@ -101,6 +103,11 @@ export function cleanupOf(
   );
 }
 
+/** Returns a rewrite of the newest segment in format 2. */
+export function conversionOf(view: ShardView): Task | undefined {
+  return rewriteOf(view, Infinity, ({ segment }) => segment.facts.format === undefined);
+}
+
 function rewriteOf(
   { sealed }: ShardView,
   belowNumber: number,
@@ -123,15 +130,15 @@ export function uncheckedEndOf({ sealed }: ShardView, task: Task, rebuilt: Rebui
 }
 
 /** Changes nothing. */
-export function rebuild(view: ShardView, task: Task, mapping: Mapping, sizes: BlockSizes): Rebuilt {
+export function rebuild(view: ShardView, task: Task, build: Builder): Rebuilt {
   const { root, sealed } = view;
-  if (task.start === task.end) return seal(view, mapping, sizes);
+  if (task.start === task.end) return seal(view, build);
   function* pages(): Generator<KeptPage & PlacedPage & { at: number; part: MarkedSegment }> {
     for (const [offset, part] of sealed.slice(task.start, task.end).entries()) {
       for (const kept of part.keptPages()) yield { ...kept, part, at: task.start + offset };
     }
   }
-  const { segment, rest } = buildSegment(pages(), mapping, sizes);
+  const { segment, rest } = build(pages());
   const changes = new Map<number, SegmentChange>();
   if (rest !== undefined && rest.firstSlot > 0) {
     const { at, part, firstSlot } = rest;
@@ -143,9 +150,9 @@ export function rebuild(view: ShardView, task: Task, mapping: Mapping, sizes: Bl
 }
 
 /** The marks can also come from rows that stay recent. Such rows mark the same slots again. */
-function seal(view: ShardView, mapping: Mapping, sizes: BlockSizes): Rebuilt {
+function seal(view: ShardView, build: Builder): Rebuilt {
   const { root, sealed, layout } = view;
-  const { segment, rest } = buildSegment(view.recent.keptPages(), mapping, sizes);
+  const { segment, rest } = build(view.recent.keptPages());
   const changes = new Map<number, SegmentChange>();
   for (const [at, part] of sealed.entries()) {
     if (part.marksCount === layout[at]?.marksCount) continue;

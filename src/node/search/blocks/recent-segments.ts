@@ -92,7 +92,11 @@ export class RecentSegments {
     const { segment: built, rest } = buildSegment(
       allDocumentsIn(pages, startKey, onPage),
       mapping,
-      { ...sizes, segmentCostBytesMax: Math.min(sizes.segmentCostBytesMax, recentStepBytesMax) },
+      {
+        ...sizes,
+        sampleBytes: 0,
+        segmentCostBytesMax: Math.min(sizes.segmentCostBytesMax, recentStepBytesMax),
+      },
     );
     const segments = (built === undefined ? [] : [built]).map(
       (one) =>

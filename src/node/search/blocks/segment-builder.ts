@@ -7,17 +7,22 @@ import { keyOfNumber, keyOfText } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import { type BlockSizes, slotsMax } from "../limits.js";
 import { parsedSourceOf } from "./body.js";
-import { ByteWriter, type Span } from "./bytes.js";
+import { type Span, SegmentWriter, type SegmentFormat, ByteWriter } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
-import { type DictionaryHead, writeDictionary } from "./dictionary.js";
+import { type DictionaryHead } from "./dictionary.js";
 import { FieldsBuilder, type FieldsHead } from "./fields-builder.js";
 import { hashOfId, idFilterOf } from "./id-filter.js";
 import { bytesOf, encodePage, type NumberedDocument, type Page } from "./page.js";
 import { type ColumnHead, ValueColumnBuilder } from "./value-column.js";
+import { writeDictionary } from "./key-dictionary.js";
+import { writeNumbers } from "./number-dictionary.js";
+import { compressed } from "./compression.js";
 
 export interface SegmentHead extends FieldsHead {
   /** The number of pages, the number of slots in each, and the length of each. Pages come first. */
   readonly pages: Span;
+  /** In format 3: the first sources, compressed. They are the zstd dictionary of later pages. */
+  readonly sample?: Span | undefined;
   /** The numbers of the documents. They rise, so their ordinals are the slots. */
   readonly numbers: DictionaryHead;
   /** Its dictionary has the slot of each ID. */
@@ -35,6 +40,8 @@ export interface SegmentFacts {
   readonly firstNumber: number;
   /** An estimate of the memory that building it needs. */
   readonly costBytes: number;
+  /** Omitted for format 2. */
+  readonly format?: SegmentFormat;
 }
 
 export interface BuiltSegment extends SegmentFacts {
@@ -59,12 +66,13 @@ export function buildSegment<Kept extends KeptPage>(
   pages: Iterable<Kept>,
   mapping: Mapping,
   sizes: BlockSizes,
+  format?: SegmentFormat,
 ): BuildResult<Kept> {
   let builder: SegmentBuilder | undefined;
   for (const kept of pages) {
     if (kept.documents.length === 0) continue;
     if (builder?.hasSpaceFor(kept) === false) return { segment: builder.finish(), rest: kept };
-    (builder ??= new SegmentBuilder(mapping, sizes)).add(kept);
+    (builder ??= new SegmentBuilder(mapping, sizes, new SegmentWriter(format))).add(kept);
   }
   return { segment: builder?.finish(), rest: undefined };
 }
@@ -72,7 +80,7 @@ export function buildSegment<Kept extends KeptPage>(
 class SegmentBuilder {
   readonly #sizes: BlockSizes;
   readonly #cost: Cost = { bytes: 0 };
-  readonly #writer = new ByteWriter();
+  readonly #writer: SegmentWriter;
   readonly #fields: FieldsBuilder;
   readonly #ids = new ValueColumnBuilder(this.#cost);
   readonly #sequences = new ValueColumnBuilder(this.#cost);
@@ -84,8 +92,12 @@ class SegmentBuilder {
   /** The documents for the next page. */
   #waiting: NumberedDocument[] = [];
   #waitingBytes = 0;
+  readonly #firstBodies = new ByteWriter();
+  #sourcesBytes = 0;
+  #sample: Buffer | undefined;
 
-  constructor(mapping: Mapping, sizes: BlockSizes) {
+  constructor(mapping: Mapping, sizes: BlockSizes, writer: SegmentWriter) {
+    this.#writer = writer;
     this.#sizes = sizes;
     this.#fields = new FieldsBuilder(mapping, this.#cost, sizes.outsidePathsMax);
   }
@@ -101,7 +113,7 @@ class SegmentBuilder {
     for (const document of documents) this.#index(document);
     if (documents.length === page.numbers.length && 2 * page.bytes >= pageBytesTarget) {
       this.#writeWaiting();
-      this.#writePage(page.encoded, documents.length);
+      this.#writePage(page.encodedWith(this.#usedSample()), documents.length);
       return;
     }
     for (const document of documents) {
@@ -114,21 +126,32 @@ class SegmentBuilder {
   finish(): BuiltSegment {
     this.#writeWaiting();
     const writer = this.#writer;
-    const slotsCount = this.#numbers.length;
+    const [slotsCount, sample] = [this.#numbers.length, this.#sample];
     assert(slotsCount <= slotsMax, "a slot has 16 bits");
+    const [isOld, numbers] = [writer.format === 2, this.#numbers.map(keyOfNumber)];
     const parts: SegmentHead = {
       pages: writer.spanOf(() => {
         writer.number(this.#pageCounts.length);
         writer.list(this.#pageCounts);
         writer.list(this.#pageLengths);
       }),
-      numbers: writeDictionary(writer, this.#numbers.map(keyOfNumber), () => 0),
+      sample:
+        sample &&
+        writer.spanOf(() => {
+          writer.bytes(compressed(sample));
+        }),
+      numbers:
+        (isOld ? undefined : writeNumbers(writer, numbers)) ??
+        writeDictionary(writer, numbers, () => 0),
       ids: assertDefined(this.#ids.write(writer, slotsCount, "slots"), "a segment is not empty"),
       idFilter: writer.spanOf(() => {
         writer.bytes(idFilterOf(this.#idHashes.values));
       }),
-      sequences: assertDefined(this.#sequences.write(writer, slotsCount), "a segment is not empty"),
-      markers: this.#markers.write(writer, slotsCount),
+      sequences: assertDefined(
+        this.#sequences.write(writer, slotsCount, "numbers"),
+        "a segment is not empty",
+      ),
+      markers: this.#markers.write(writer, slotsCount, "numbers"),
       ...this.#fields.write(writer, slotsCount),
     };
     const head = writer.spanOf(() => {
@@ -141,6 +164,7 @@ class SegmentBuilder {
       slotsCount,
       firstNumber: this.#numbers[0] ?? 0,
       costBytes: this.#cost.bytes,
+      ...(!isOld && { format: writer.format }),
     };
   }
 
@@ -154,11 +178,27 @@ class SegmentBuilder {
     this.#idHashes.push(hashOfId(key));
     this.#sequences.add(slot, keyOfNumber(sequence));
     if (body === undefined) this.#markers.add(slot, keyOfNumber(sequence));
-    else this.#fields.add(slot, parsedSourceOf(body));
+    else this.#addBody(slot, body);
+  }
+
+  #addBody(slot: number, body: Uint8Array): void {
+    this.#fields.add(slot, parsedSourceOf(body));
+    const missingBytes = this.#sizes.sampleBytes - this.#sourcesBytes;
+    if (missingBytes > 0) this.#firstBodies.bytes(body.subarray(0, missingBytes));
+    this.#sourcesBytes += body.length;
+  }
+
+  /** A small segment would not save the space of its sample. */
+  #usedSample(): Buffer | undefined {
+    const { sampleBytes } = this.#sizes;
+    if (this.#writer.format === 2 || sampleBytes === 0 || this.#sourcesBytes < 4 * sampleBytes)
+      return undefined;
+    return (this.#sample ??= this.#firstBodies.written);
   }
 
   #writeWaiting(): void {
-    if (this.#waiting.length > 0) this.#writePage(encodePage(this.#waiting), this.#waiting.length);
+    if (this.#waiting.length > 0)
+      this.#writePage(encodePage(this.#waiting, this.#usedSample()), this.#waiting.length);
     this.#waiting = [];
     this.#waitingBytes = 0;
   }

@@ -20,6 +20,7 @@ import { type Needed, neededColumns } from "./stored-columns.js";
 import { subsetColumnOf } from "./string-subsets.js";
 import { type UnmappedPaths, unmappedPathsIn } from "./unmapped-paths.js";
 import { Column } from "./value-column.js";
+import { rememberedByName } from "../fields/remembered.js";
 
 /** The work on some columns. */
 interface Request {
@@ -39,7 +40,9 @@ export class SegmentFields {
   readonly mapping: Mapping;
   readonly checkTime: () => void;
   /** A query asks for the same column for each of its words. */
-  #last: (ColumnName & { readonly column: Column | undefined }) | undefined;
+  #last:
+    | (ColumnName & { readonly column: Column | undefined; readonly all: readonly Needed[] })
+    | undefined;
 
   constructor(segment: Segment, mapping: Mapping, checkTime: () => void) {
     this.segment = segment;
@@ -51,13 +54,15 @@ export class SegmentFields {
   column({ name, kind, subset }: ColumnName): Column | undefined {
     if (subset !== undefined) return subsetColumnOf(this, { name, kind }, subset);
     if (this.#last?.name === name && this.#last.kind === kind) return this.#last.column;
-    const request = this.#requestFor(name);
-    const needed = this.#needed(request)?.filter((one) => one.kind === kind);
-    const stored = this.#stored(needed);
+    const all =
+      this.#last?.name === name ? this.#last.all : this.#needed(requestFor(this.mapping, name));
+    const needed = all?.find((one) => one.kind === kind);
     // A derived column is large, so only the cache may keep it.
-    if (stored === undefined) return this.#derived(request).get(columnIdOf({ name, kind }));
-    this.#last = { name, kind, column: stored[0] };
-    return stored[0];
+    if (all === undefined || (needed !== undefined && needed.head === undefined))
+      return this.#derived(requestFor(this.mapping, name)).get(columnIdOf({ name, kind }));
+    const column = needed?.head && new Column(this.segment.bytes, needed.head);
+    this.#last = { name, kind, column, all };
+    return column;
   }
 
   /** Returns the columns of a field and of the fields in it. @throws PendingColumnError */
@@ -84,7 +89,7 @@ export class SegmentFields {
   /** False if no document has a value that its field ignores. Reads no source. */
   mayIgnoreValues(): boolean {
     if (this.#mayIgnoreOutside()) return true;
-    return this.#needed(this.#requestFor(ignoredColumn.name))?.length !== 0;
+    return this.#needed(requestFor(this.mapping, ignoredColumn.name))?.length !== 0;
   }
 
   /** True if a rewrite would not help, which it does not for the paths outside the mapping. */
@@ -101,11 +106,6 @@ export class SegmentFields {
 
   #mayIgnoreOutside(): boolean {
     return this.mapping.hasCustomAnalyzers && this.unmappedPaths().outside.length > 0;
-  }
-
-  #requestFor(name: string): Request {
-    const key = `named ${this.mapping.digest}${name}`;
-    return { name, key, scope: () => scopeOfName(this.mapping, name) };
   }
 
   #needed({ key, scope }: Request): readonly Needed[] | undefined {
@@ -157,6 +157,13 @@ export class SegmentFields {
     return builder.inMemory(segment.bytes.cache, slotsCount);
   }
 }
+
+/** A cache finds the same string much faster than an equal one. */
+const requestFor = rememberedByName((mapping, name): Request => ({
+  name,
+  key: `named ${mapping.digest}${name}`,
+  scope: () => scopeOfName(mapping, name),
+}));
 
 /** A source gives values to a name outside the mapping only if it has one of these keys. */
 function keysFor(mapping: Mapping, name: string): string[] | undefined {

@@ -1,9 +1,9 @@
 /** Reads the list of paths of a segment. */
 import { parseJson } from "../../../common/base/exact-number.js";
 import { type KeyRange, keysWithStart, textOfKey } from "../fields/keys.js";
-import { Dictionary } from "./dictionary.js";
 import type { Sample } from "./samples.js";
 import type { Segment } from "./segment.js";
+import { dictionaryOf } from "./value-column.js";
 
 export const allPaths: readonly KeyRange[] = [keysWithStart("")];
 
@@ -12,7 +12,7 @@ export function* pathsOf(
   { bytes, head }: Segment,
   ranges: readonly KeyRange[] = allPaths,
 ): Generator<readonly [string, readonly Sample[]]> {
-  const paths = new Dictionary(bytes, head.paths);
+  const paths = dictionaryOf(bytes, head.paths);
   let ordinal = 0;
   for (const [start, end] of ranges
     .map((range) => paths.ordinalsOf(range))

@@ -1,13 +1,16 @@
 /** Reads the documents and IDs of a segment. */
-import { keyOfNumber, numberOfKey } from "../fields/keys.js";
+import { keyOfNumber } from "../fields/keys.js";
 import { type ByteReader, firstNotBefore, type Span, startAt, toTypedSums } from "./bytes.js";
-import { Dictionary } from "./dictionary.js";
 import { type NumberedDocument, Page } from "./page.js";
 import type { SegmentFacts, SegmentHead } from "./segment-builder.js";
 import type { SegmentBytes } from "./segment-bytes.js";
-import { byteLengthOf, Column } from "./value-column.js";
+import { byteLengthOf, Column, dictionaryOf } from "./value-column.js";
+import type { Dictionary } from "./dictionary.js";
+import { decompressed, allDecompressed, plainLengthOf } from "./compression.js";
 
 interface PageTable {
+  /** For each page: the count of reads at which a hit last needed it. */
+  readonly readAt: Float64Array;
   readonly slotEnds: Uint32Array;
   readonly byteEnds: Uint32Array;
 }
@@ -17,10 +20,16 @@ export interface PlacedPage {
   readonly firstSlot: number;
 }
 
+const batchBytesTarget = 2 ** 17;
+const recentReadsCount = 2000;
+/** Counts the pages that this thread has read for hits. No page is recent at the start. */
+let readsCount = recentReadsCount;
+
 export class Segment {
   readonly bytes: SegmentBytes;
   readonly facts: SegmentFacts;
   #head: SegmentHead | undefined;
+  #numberKeys: Dictionary | undefined;
 
   constructor(bytes: SegmentBytes, facts: SegmentFacts) {
     this.bytes = bytes;
@@ -32,7 +41,7 @@ export class Segment {
   }
 
   get ids(): Column {
-    return new Column(this.bytes, this.head.ids);
+    return new Column(this.bytes, this.head.ids, "slots");
   }
 
   get sequences(): Column {
@@ -53,11 +62,14 @@ export class Segment {
   }
 
   numberAt(slot: number): number {
-    return Number(numberOfKey(this.#numbers.keyAt(slot)));
+    return this.#numbers.numberReader()(slot);
   }
 
   slotOf(number: number): number | undefined {
-    return this.#numbers.ordinalOf(keyOfNumber(number));
+    if (this.head.numbers.kind !== "numbers") return this.#numbers.ordinalOf(keyOfNumber(number));
+    const [numberAt, { slotsCount }] = [this.#numbers.numberReader(), this.facts];
+    const slot = firstNotBefore(slotsCount, (at) => numberAt(at) < number);
+    return slot < slotsCount && numberAt(slot) === number ? slot : undefined;
   }
 
   slotsCountBefore(number: number): number {
@@ -67,12 +79,46 @@ export class Segment {
   documentAt(slot: number): NumberedDocument {
     const table = this.#pageTable;
     const at = pageOf(table, slot);
-    const page = this.bytes.decoded(
-      spanOf(table, at),
-      ({ buffer }) => new Page(buffer),
-      ({ cachedBytes }) => cachedBytes,
+    return this.#cachedPage(spanOf(table, at)).documentAt(slot - startAt(table.slotEnds, at));
+  }
+
+  /**
+   * Returns the pages of the first slot and of some further ones. Most hits are never read again,
+   * so only a page that was needed a short time ago enters the cache.
+   */
+  pagesOf(slots: readonly number[]): PlacedPage[] {
+    const table = this.#pageTable;
+    const placed = (at: number, page: Page): PlacedPage => ({
+      page,
+      firstSlot: startAt(table.slotEnds, at),
+    });
+    const [cached, positions, encoded] = [
+      new Array<PlacedPage>(),
+      new Array<number>(),
+      new Array<Buffer>(),
+    ];
+    let plainBytes = 0;
+    for (const at of new Set(slots.map((slot) => pageOf(table, slot)))) {
+      if (plainBytes >= batchBytesTarget) break;
+      const span = spanOf(table, at);
+      if (this.bytes.has(span[0]) || readsCount - (table.readAt[at] ?? 0) < recentReadsCount) {
+        const page = this.#cachedPage(span);
+        plainBytes += page.bytes;
+        cached.push(placed(at, page));
+        continue;
+      }
+      const bytes = this.bytes.read(span);
+      table.readAt[at] = ++readsCount;
+      plainBytes += plainLengthOf(bytes);
+      positions.push(at);
+      encoded.push(bytes);
+    }
+    if (encoded.length === 0) return cached;
+    const sample = this.#sample;
+    const plain = allDecompressed(encoded, sample);
+    return cached.concat(
+      encoded.map((bytes, at) => placed(positions[at] ?? 0, new Page(bytes, sample, plain[at]))),
     );
-    return page.documentAt(slot - startAt(table.slotEnds, at));
   }
 
   /** Reads the pages from the one with this slot on, without the cache. */
@@ -80,7 +126,7 @@ export class Segment {
     const table = this.#pageTable;
     for (let at = pageOf(table, slot); at < table.slotEnds.length; at++) {
       yield {
-        page: new Page(this.bytes.read(spanOf(table, at))),
+        page: new Page(this.bytes.read(spanOf(table, at)), this.#sample),
         firstSlot: startAt(table.slotEnds, at),
       };
     }
@@ -99,15 +145,28 @@ export class Segment {
     return counts;
   }
 
+  #cachedPage(span: Span): Page {
+    return this.bytes.decoded(
+      span,
+      ({ buffer }) => new Page(buffer, this.#sample),
+      ({ cachedBytes }) => cachedBytes,
+    );
+  }
+
+  get #sample(): Buffer | undefined {
+    const { sample } = this.head;
+    return sample && this.bytes.decoded(sample, ({ buffer }) => decompressed(buffer), byteLengthOf);
+  }
+
   get #numbers(): Dictionary {
-    return new Dictionary(this.bytes, this.head.numbers);
+    return (this.#numberKeys ??= dictionaryOf(this.bytes, this.head.numbers));
   }
 
   get #pageTable(): PageTable {
     return this.bytes.decoded(
       this.head.pages,
       pageTableOf,
-      ({ slotEnds }) => 2 * slotEnds.byteLength,
+      ({ slotEnds }) => 4 * slotEnds.byteLength,
     );
   }
 }
@@ -115,7 +174,11 @@ export class Segment {
 function pageTableOf(reader: ByteReader): PageTable {
   const count = reader.number();
   const slotEnds = toTypedSums(reader.fill(new Uint32Array(count)));
-  return { slotEnds, byteEnds: toTypedSums(reader.fill(new Uint32Array(count))) };
+  return {
+    readAt: new Float64Array(count),
+    slotEnds,
+    byteEnds: toTypedSums(reader.fill(new Uint32Array(count))),
+  };
 }
 
 function pageOf({ slotEnds }: PageTable, slot: number): number {

@@ -4,12 +4,11 @@ import { keyOfText } from "../fields/keys.js";
 import { hasMembers, type Mapping } from "../fields/mapping.js";
 import { type ColumnName, guessMarkOf, isDate } from "../fields/rule.js";
 import type { ColumnScope } from "./column-scopes.js";
-import { Dictionary } from "./dictionary.js";
 import type { StoredColumn } from "./fields-builder.js";
 import { pathsOf } from "./segment-paths.js";
 import type { Segment } from "./segment.js";
 import { Signatures } from "./signatures.js";
-import type { ColumnHead } from "./value-column.js";
+import { type ColumnHead, dictionaryOf } from "./value-column.js";
 
 export interface Needed extends ColumnName {
   /** Undefined if the stored column is outdated or missing. */
@@ -43,7 +42,7 @@ export function neededColumns(
 }
 
 function storedColumnOf({ bytes, head }: Segment, id: string): StoredColumn | undefined {
-  const entry = new Dictionary(bytes, head.columns).find(keyOfText(id));
+  const entry = dictionaryOf(bytes, head.columns).find(keyOfText(id));
   return entry && (JSON.parse(bytes.read(entry.payload).toString()) as StoredColumn);
 }
 
@@ -55,5 +54,5 @@ function mayLackRegions(segment: Segment, mapping: Mapping, column: ColumnName):
   if (field.is === "value" && guessMarkOf(field.rule.json) === "mixed") return true;
   const ignored = storedColumnOf(segment, `${ignoredColumn.kind}:${ignoredColumn.name}`)?.head;
   if (ignored === undefined || isIgnoredColumn) return ignored !== undefined;
-  return new Dictionary(segment.bytes, ignored.keys).find(keyOfText(column.name)) !== undefined;
+  return dictionaryOf(segment.bytes, ignored.keys).find(keyOfText(column.name)) !== undefined;
 }

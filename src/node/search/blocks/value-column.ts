@@ -2,6 +2,7 @@
  * The values of one field in a segment: a dictionary of their keys, and the ordinals that each
  * document has. A slot is the position of a document in its segment.
  */
+import { Buffer } from "node:buffer";
 import type { Key } from "../fields/keys.js";
 import {
   type ByteWriter,
@@ -10,14 +11,19 @@ import {
   toTypedSums,
   type TypedList,
   typedListOf,
+  type SegmentWriter,
+  type ByteReader,
+  allSlots,
 } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
-import { Dictionary, type DictionaryHead, writeDictionary } from "./dictionary.js";
+import type { DictionaryHead, Dictionary, DictionaryEntry } from "./dictionary.js";
 import type { SegmentBytes } from "./segment-bytes.js";
+import { KeyDictionary, writeDictionary } from "./key-dictionary.js";
+import { NumberDictionary, writeNumbers } from "./number-dictionary.js";
 
 export interface ColumnHead {
-  /** The number of an entry counts the documents with its key. */
+  /** The number of an entry counts the documents with its key. A payload lists their slots. */
   readonly keys: DictionaryHead;
   /** The documents with at least one key, and the sum of their keys. BM25 needs both. */
   readonly documentsCount: number;
@@ -28,9 +34,16 @@ export interface ColumnHead {
   readonly length: number;
   /** True if a document has a key several times. Unknown if omitted. */
   readonly hasRepeats?: boolean;
+  /** Only in format 3. If true, `values` has the gaps between the ordinals. */
+  readonly isRising?: boolean;
 }
 
+/** With `slots`, the number of a key is its slot. In format 3, `numbers` has no counts. */
+export type ColumnUse = "counts" | "slots" | "numbers";
+
 const bytesPerValue = 12;
+/** In format 3, a key with so few documents lists them, so that a search need not read all values. */
+const listedSlotsCountMax = 16;
 
 export class ValueColumnBuilder {
   readonly #cost: Cost;
@@ -63,15 +76,11 @@ export class ValueColumnBuilder {
     this.#cost.bytes += bytesPerValue;
   }
 
-  /**
-   * Returns undefined for an empty column.
-   *
-   * @param numbers With `slots`, the dictionary has the slot of each key instead of its count.
-   */
+  /** Returns undefined for an empty column. */
   write(
-    writer: ByteWriter,
+    writer: SegmentWriter,
     slotsCount: number,
-    numbers: "counts" | "slots" = "counts",
+    use: ColumnUse = "counts",
   ): ColumnHead | undefined {
     const { length } = this.#values;
     if (length === 0) return undefined;
@@ -81,17 +90,72 @@ export class ValueColumnBuilder {
     for (let at = 0; at < length; at++) {
       const ordinal = ordinals[values[at] ?? 0] ?? 0;
       values[at] = ordinal;
-      entries[ordinal] = numbers === "slots" ? (slots[at] ?? 0) : (entries[ordinal] ?? 0) + 1;
+      entries[ordinal] = use === "slots" ? (slots[at] ?? 0) : (entries[ordinal] ?? 0) + 1;
     }
     const isDense = length === slotsCount && this.#documentsCount === slotsCount;
+    const isOld = writer.format === 2;
+    const isRising = isDense && !isOld && rises(values);
     return {
-      keys: writeDictionary(writer, keys, (ordinal) => entries[ordinal] ?? 0),
+      keys: this.#writeKeys(writer, { keys, entries, slotsCount }, use),
       documentsCount: this.#documentsCount,
       keysCount: length,
       hasRepeats: this.#hasRepeats,
-      ...writeLists(writer, isDense ? undefined : slots, values),
+      ...(!isOld && { isRising }),
+      ...writeLists(writer, isDense ? undefined : slots, isRising ? toGaps(values) : values),
     };
   }
+
+  #writeKeys(
+    writer: SegmentWriter,
+    {
+      keys,
+      entries,
+      slotsCount,
+    }: { keys: readonly Key[]; entries: Uint32Array; slotsCount: number },
+    use: ColumnUse,
+  ): DictionaryHead {
+    const isNew = writer.format > 2;
+    const numbers = isNew && use === "numbers" ? writeNumbers(writer, keys) : undefined;
+    if (numbers !== undefined) return numbers;
+    const writeSlots =
+      isNew && use === "counts" ? this.#slotsWriter(writer, entries, slotsCount) : undefined;
+    return writeDictionary(writer, keys, (ordinal) => {
+      writeSlots?.(ordinal);
+      return entries[ordinal] ?? 0;
+    });
+  }
+
+  /** The values must be ordinals. Each slot has two bytes, the lower one first. */
+  #slotsWriter(
+    writer: ByteWriter,
+    counts: Uint32Array,
+    slotsCount: number,
+  ): (ordinal: number) => void {
+    const [values, slots] = [this.#values.values, this.#slots.values];
+    const countMax = Math.min(listedSlotsCountMax, slotsCount / 2);
+    const ends = toTypedSums(counts.map((count) => (count > countMax ? 0 : 2 * count)));
+    const [bytes, free] = [Buffer.allocUnsafe(ends.at(-1) ?? 0), ends.slice()];
+    for (let at = values.length - 1; at >= 0; at--) {
+      const ordinal = values[at] ?? 0;
+      if ((counts[ordinal] ?? 0) > countMax) continue;
+      bytes.writeUInt16LE(slots[at] ?? 0, (free[ordinal] = (free[ordinal] ?? 0) - 2));
+    }
+    return (ordinal) => {
+      writer.part(bytes, free[ordinal] ?? 0, ends[ordinal] ?? 0);
+    };
+  }
+}
+
+function rises(ordinals: TypedList): boolean {
+  for (let at = 1; at < ordinals.length; at++)
+    if ((ordinals[at] ?? 0) < (ordinals[at - 1] ?? 0)) return false;
+  return true;
+}
+
+export function dictionaryOf(bytes: SegmentBytes, head: DictionaryHead): Dictionary {
+  return head.kind === "numbers"
+    ? new NumberDictionary(bytes, head)
+    : new KeyDictionary(bytes, head);
 }
 
 export function writeLists(
@@ -118,10 +182,12 @@ export class Column {
   readonly head: ColumnHead;
   readonly keys: Dictionary;
   readonly bytes: SegmentBytes;
+  readonly hasSlotsAsNumbers: boolean;
 
-  constructor(bytes: SegmentBytes, head: ColumnHead) {
+  constructor(bytes: SegmentBytes, head: ColumnHead, use: ColumnUse = "counts") {
+    this.hasSlotsAsNumbers = use === "slots";
     this.head = head;
-    this.keys = new Dictionary(bytes, head.keys);
+    this.keys = dictionaryOf(bytes, head.keys);
     this.bytes = bytes;
   }
 
@@ -139,18 +205,26 @@ export class Column {
   /** True if each slot has one value, and none is lower than the one before it, as times often are. */
   isRising(): boolean {
     if (this.head.slots !== undefined) return false;
-    const load = (): boolean =>
-      this.ordinals().every((ordinal, at, all) => at === 0 || ordinal >= (all[at - 1] ?? 0));
-    return this.bytes.get(`${this.head.values[0]} rises`, load, () => 0);
+    const load = (): boolean => rises(this.ordinals());
+    return this.head.isRising ?? this.bytes.get(`${this.head.values[0]} rises`, load, () => 0);
   }
 
   /** Not for a column of words. */
   ordinals(): TypedList {
-    const { values, length, keys } = this.head;
-    return this.bytes.decoded(
-      values,
-      (reader) => reader.fill(typedListOf(length, keys.count - 1)),
-      byteLengthOf,
-    );
+    const { values, length, keys, isRising = false } = this.head;
+    if (isRising && length === keys.count) return allSlots(length);
+    const decode = (reader: ByteReader): TypedList => {
+      const list = reader.fill(typedListOf(length, keys.count - 1));
+      return isRising ? toTypedSums(list) : list;
+    };
+    return this.bytes.decoded(values, decode, byteLengthOf);
+  }
+
+  /** Returns the documents with this key, if the dictionary lists them. Not for a column of words. */
+  listedSlotsOf({ number, payload }: DictionaryEntry): Uint16Array | undefined {
+    if (this.hasSlotsAsNumbers) return Uint16Array.of(number);
+    if (payload[1] === 0) return undefined;
+    const bytes = this.bytes.read(payload);
+    return new Uint16Array(payload[1] / 2).map((_, at) => bytes.readUInt16LE(2 * at));
   }
 }

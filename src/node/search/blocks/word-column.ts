@@ -6,11 +6,19 @@
 import { keyOfText } from "../fields/keys.js";
 import { fieldWordsMax } from "../limits.js";
 import type { Analyzer, OnWord } from "../words/analyzers.js";
-import { ByteReader, type ByteWriter, startAt, toTypedSums } from "./bytes.js";
+import {
+  ByteReader,
+  type ByteWriter,
+  startAt,
+  toTypedSums,
+  type SegmentWriter,
+  shortListBytesMaxOf,
+} from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
-import { type DictionaryEntry, writeDictionary } from "./dictionary.js";
+import { type DictionaryEntry } from "./dictionary.js";
 import { byteLengthOf, type Column, type ColumnHead, writeLists } from "./value-column.js";
+import { writeDictionary } from "./key-dictionary.js";
 
 const bytesPerWord = 16;
 /** Only a huge gap between many values reaches this position. */
@@ -90,7 +98,7 @@ export class WordColumnBuilder {
   };
 
   /** Returns undefined for an empty column. */
-  write(writer: ByteWriter, slotsCount: number): ColumnHead | undefined {
+  write(writer: SegmentWriter, slotsCount: number): ColumnHead | undefined {
     this.#continueAt(-1);
     const [slots, lengths] = [this.#slots.values, this.#lengths.values];
     if (slots.length === 0) return undefined;
@@ -182,20 +190,38 @@ export interface WordList {
   readonly positions: () => Uint32Array;
 }
 
-export function wordListOf(
+/** Reads only the start of the word list. */
+function readSlots(
   { bytes }: Column,
-  { number: count, payload }: DictionaryEntry,
-): WordList {
-  const { slots, ends, length } = bytes.decoded(
-    payload,
+  { number: count, payload: [start, length] }: DictionaryEntry,
+): { readonly slots: Uint16Array; readonly length: number } {
+  const reader = new ByteReader(bytes.read([start, Math.min(length, shortListBytesMaxOf(count))]));
+  return { slots: toTypedSums(reader.fill(new Uint16Array(count))), length: reader.at };
+}
+
+function cachedSlotsOf(column: Column, entry: DictionaryEntry): ReturnType<typeof readSlots> {
+  const load = (): ReturnType<typeof readSlots> => readSlots(column, entry);
+  return column.bytes.get(entry.payload[0], load, ({ slots }) => slots.byteLength);
+}
+
+export function slotsOfWord(column: Column, entry: DictionaryEntry): Uint16Array {
+  return cachedSlotsOf(column, entry).slots;
+}
+
+export function wordListOf(column: Column, entry: DictionaryEntry): WordList {
+  const { bytes } = column;
+  const [start, total] = entry.payload;
+  const { slots, length } = cachedSlotsOf(column, entry);
+  const counts = bytes.decoded(
+    [start + length, total - length],
     (reader) => ({
-      slots: toTypedSums(reader.fill(new Uint16Array(count))),
-      ends: toTypedSums(reader.fill(new Uint32Array(count))),
-      length: reader.at,
+      ends: toTypedSums(reader.fill(new Uint32Array(slots.length))),
+      length: length + reader.at,
     }),
-    () => 6 * count,
+    ({ ends }) => ends.byteLength,
   );
-  const span = [payload[0] + length, payload[1] - length] as const;
+  const { ends } = counts;
+  const span = [start + counts.length, total - counts.length] as const;
   const positions = (): Uint32Array =>
     bytes.decoded(span, (reader) => positionsOf(reader, ends), byteLengthOf);
   return { slots, ends, positions };
@@ -211,11 +237,8 @@ function positionsOf(reader: ByteReader, ends: Uint32Array): Uint32Array {
 }
 
 /** For a query with many words, which would push everything else out of the cache. */
-export function uncachedSlotsOf(
-  { bytes }: Column,
-  { number, payload }: DictionaryEntry,
-): Uint16Array {
-  return toTypedSums(new ByteReader(bytes.read(payload)).fill(new Uint16Array(number)));
+export function uncachedSlotsOf(column: Column, entry: DictionaryEntry): Uint16Array {
+  return readSlots(column, entry).slots;
 }
 
 /** Returns the code of each document's length, by slot. */

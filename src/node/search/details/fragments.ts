@@ -17,7 +17,8 @@ class Boundaries {
 
   constructor(text: string, expression: RegExp) {
     this.#flags = new Uint8Array(text.length);
-    for (const match of text.matchAll(expression)) this.#flags[match.index + match[0].length] = 1;
+    // No match is empty. Unlike `matchAll`, this creates no object for each one.
+    for (expression.lastIndex = 0; expression.test(text);) this.#flags[expression.lastIndex] = 1;
   }
 
   atOrBefore(offset: number): number {

@@ -23,10 +23,16 @@ export function detailsFinderOf(
 ): (document: HitDocument) => { fields?: JsonObject; highlight?: JsonObject } {
   const requested = requestedFieldsOf(request, context.mapping);
   const highlighted = highlightedFieldsOf(request.highlight, clause, context);
-  if (requested.length + highlighted.length === 0) return () => ({});
+  const hasHighlights = highlighted.some((one) => one.phrases.length + one.noMatchLength > 0);
+  if (requested.length === 0 && !hasHighlights) return () => ({});
   const budget = new DetailsBudget(checkTime);
+  const source = new SourceValues(
+    context.mapping,
+    budget,
+    requested.length === 0 ? highlighted : undefined,
+  );
   return (document) => {
-    const source = new SourceValues(parsedSourceOf(document.body), context.mapping, budget);
+    source.read(parsedSourceOf(document.body));
     const fields = fieldsOf(requested, document, source, budget);
     const highlight = highlightsOf(highlighted, source, budget);
     return {

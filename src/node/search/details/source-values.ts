@@ -21,25 +21,34 @@ export interface FieldValue {
   readonly isMisfit: boolean;
 }
 
+/** A walker remembers each path, so it is replaced after this many. */
+const walkedPathsCountMax = 10_000;
+
 export class SourceValues {
   readonly #mapping: Mapping;
   readonly #budget: DetailsBudget;
   /** The values by path. They are converted only for the requested fields. */
   readonly #given = new Map<string, unknown[]>();
+  readonly #wantedNames: readonly string[] | undefined;
+  #walker: SourceWalker | undefined;
+  #pathsCount = 0;
 
-  constructor(source: JsonObject, mapping: Mapping, budget: DetailsBudget) {
+  /** @param patterns If given, only these can be selected. */
+  constructor(mapping: Mapping, budget: DetailsBudget, patterns?: readonly FieldPattern[]) {
     this.#mapping = mapping;
     this.#budget = budget;
-    const walker = new SourceWalker(mapping, (path, shape) => {
-      const targets = shape === "whole" ? [] : mapping.copyTargetsOf(path);
-      const lists = shape === "object" ? [] : [path, ...targets].map((one) => this.#listAt(one));
-      return (value) => {
-        budget.step();
-        for (const list of lists) list.push(value);
-      };
-    });
-    walker.walk(source);
-    for (const { type, name, json } of mapping.implied) {
+    const names = patterns?.map(({ pattern }) => withoutAlias(pattern, mapping));
+    const isPlain =
+      mapping.copied.length === 0 && names?.some((one) => one.includes("*")) === false;
+    this.#wantedNames = isPlain ? names : undefined;
+  }
+
+  /** Replaces the values of the last source. */
+  read(source: JsonObject): void {
+    this.#given.clear();
+    if (this.#pathsCount > walkedPathsCountMax) this.#walker = undefined;
+    (this.#walker ??= this.#newWalker()).walk(source);
+    for (const { type, name, json } of this.#mapping.implied) {
       if (type === "constant_keyword") this.#given.set(name, [json["value"]]);
     }
   }
@@ -51,6 +60,25 @@ export class SourceValues {
       const values = matches(name) ? this.#valuesOf(withoutAlias(name, this.#mapping)) : [];
       if (values.length > 0) yield [name, values];
     }
+  }
+
+  #newWalker(): SourceWalker {
+    this.#pathsCount = 0;
+    const includes = (path: string): boolean => {
+      this.#pathsCount += 1;
+      return (
+        this.#wantedNames?.some((name) => name.startsWith(path) || path.startsWith(name)) ?? true
+      );
+    };
+    const receiverOf: ConstructorParameters<typeof SourceWalker>[1] = (path, shape) => {
+      const targets = shape === "whole" ? [] : this.#mapping.copyTargetsOf(path);
+      const paths = shape === "object" ? [] : [path, ...targets];
+      return (value) => {
+        this.#budget.step();
+        for (const one of paths) this.#listAt(one).push(value);
+      };
+    };
+    return new SourceWalker(this.#mapping, receiverOf, includes);
   }
 
   #listAt(path: string): unknown[] {

@@ -47,6 +47,7 @@ function boolMatcher(part: Part, children: BoolParts<Matcher>): Matcher {
   const scoreMax = scoreMaxOf([...required, ...optional]);
   return {
     estimate: filters[0]?.estimate ?? part.slotsCount,
+    count: filters.length === 1 && excluded.length === 0 ? filters[0]?.count : undefined,
     scoreMax,
     match(within) {
       let slots = within;

@@ -7,11 +7,20 @@ import type { Hit, ShardRequest } from "../queries/messages.js";
 import type { Part } from "./plan.js";
 import type { Candidate } from "./top-hits.js";
 
+interface PartHits {
+  readonly slots: readonly number[];
+  readCount: number;
+  pages: readonly PlacedPage[];
+}
+
 const jumpsCountMax = 8;
+/** The pages of so many hits of one segment can be read together. */
+const batchHitsCount = 100;
 
 export class HitReader {
   readonly #request: ShardRequest;
   readonly #areConsecutive: boolean;
+  readonly #parts = new Map<Part, PartHits>();
   #last: (PlacedPage & { readonly part: Part }) | undefined;
 
   constructor(hits: readonly Candidate[], request: ShardRequest) {
@@ -19,15 +28,17 @@ export class HitReader {
       ({ part, slot }, at) =>
         at > 0 && (hits[at - 1]?.part !== part || hits[at - 1]?.slot !== slot - 1),
     );
+    for (const [part, some] of Map.groupBy(hits, (hit) => hit.part))
+      this.#parts.set(part, { slots: some.map(({ slot }) => slot), readCount: 0, pages: [] });
     this.#request = request;
     this.#areConsecutive = jumps.length <= jumpsCountMax;
   }
 
-  /** A scroll needs each page only once, and would displace all other parts from the cache. */
+  /** Must get the hits in their order. A scroll needs each page only once, and would displace all other parts from the cache. */
   documentOf({ part, slot }: Candidate): NumberedDocument {
     const { segment } = part.marked;
     if (!this.#areConsecutive || this.#request.afterSequence === undefined)
-      return segment.documentAt(slot);
+      return this.#nextIn(part, slot);
     let last = this.#last;
     if (last?.part !== part || last.page.numbers[slot - last.firstSlot] === undefined) {
       const [placed] = segment.pages(slot);
@@ -42,5 +53,18 @@ export class HitReader {
     if (!includesSources) return {};
     const isRaw = this.#areConsecutive && acceptsPieces === true;
     return isRaw ? { rawSource: sourceOf(body) } : { source: sourceTextOf(body) };
+  }
+
+  #nextIn(part: Part, slot: number): NumberedDocument {
+    const own = assertDefined(this.#parts.get(part), "the reader knows all hits");
+    const hasSlot = ({ page, firstSlot }: PlacedPage): boolean =>
+      slot >= firstSlot && slot < firstSlot + page.numbers.length;
+    if (!own.pages.some(hasSlot))
+      own.pages = part.marked.segment.pagesOf(
+        own.slots.slice(own.readCount, own.readCount + batchHitsCount),
+      );
+    const { page, firstSlot } = assertDefined(own.pages.find(hasSlot), "the hits keep their order");
+    if (++own.readCount === own.slots.length) own.pages = [];
+    return page.documentAt(slot - firstSlot);
   }
 }

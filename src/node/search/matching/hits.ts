@@ -10,7 +10,8 @@ import { type Hit, type ShardRequest, tooLarge } from "../queries/messages.js";
 import { type SortKey, sortValueOf } from "../queries/sort-keys.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
 import { HitReader } from "./hit-reader.js";
-import type { Candidate } from "./top-hits.js";
+import { Candidate } from "./top-hits.js";
+import type { Part } from "./plan.js";
 
 type FoundDocument = Pick<Hit, "id" | "sequence"> & { readonly body: Uint8Array };
 
@@ -29,8 +30,9 @@ export interface HitOptions {
 export function hitsOf(
   candidates: readonly Candidate[],
   request: ShardRequest,
-  { mapping, keys, scoreAt, score: sharedScore, detailsOf }: HitOptions,
+  options: HitOptions,
 ): Hit[] {
+  const { mapping, detailsOf } = options;
   const { includesSources, hitsBytesMax = Infinity } = request;
   const reader = new HitReader(candidates, request);
   const parts = [...new Set(candidates.map(({ part }) => part))];
@@ -47,19 +49,58 @@ export function hitsOf(
     if (details !== undefined) sourcesBytes += Buffer.byteLength(details);
     if (includesSources) sourcesBytes += body.length;
     if (sourcesBytes > hitsBytesMax) break;
-    const sort = keys.map((key, at) =>
-      key.by === "_doc" ? sequence : sortValueOf(key, candidate.keyAt(at)),
-    );
-    for (const value of sort) if (typeof value === "string") keysBytes += value.length;
+    const { score, sort } = placeOf(candidate, options);
+    keysBytes += bytesOf(sort);
     if (Math.max(sourcesBytes, keysBytes) > resultBytesMax) throw tooLarge();
-    const score =
-      scoreAt < 0 ? sharedScore : shortFloatOf(Number(numberOfKey(candidate.keyAt(scoreAt) ?? "")));
     const { source, rawSource } = reader.sourceOf(body);
     const hit = { id, sequence, term, version, score, sort, source, rawSource, details };
     const ignored = ignoring.has(part) ? ignoredIn(parsedSourceOf(body)) : [];
     hits.push(ignored.length === 0 ? hit : { ...hit, ignored });
   }
   return hits;
+}
+
+/** Reads no document. @throws RequestError if the sort values are too large */
+export function briefHitsOf(candidates: readonly Candidate[], options: HitOptions): Hit[] {
+  let keysBytes = 0;
+  return candidates.map((candidate) => {
+    const { score, sort } = placeOf(candidate, options);
+    if ((keysBytes += bytesOf(sort)) > resultBytesMax) throw tooLarge();
+    const sequence = candidate.part.marked.segment.numberAt(candidate.slot);
+    return { id: "", sequence, term: 0, version: 0, score, sort };
+  });
+}
+
+/** Also finds replaced documents. Returns undefined if a rebuild has dropped one. */
+export function candidatesWith(
+  parts: readonly Part[],
+  numbers: readonly number[],
+): Candidate[] | undefined {
+  const candidates: Candidate[] = [];
+  for (const number of numbers) {
+    const part = parts.findLast(({ marked }) => marked.segment.facts.firstNumber <= number);
+    const slot = part?.marked.segment.slotOf(number);
+    if (part === undefined || slot === undefined) return undefined;
+    candidates.push(new Candidate(part, slot, [], []));
+  }
+  return candidates;
+}
+
+function placeOf(
+  candidate: Candidate,
+  { keys, scoreAt, score }: HitOptions,
+): Pick<Hit, "score" | "sort"> {
+  return {
+    score: scoreAt < 0 ? score : shortFloatOf(Number(numberOfKey(candidate.keyAt(scoreAt) ?? ""))),
+    sort: keys.map((key, at) => sortValueOf(key, candidate.keyAt(at))),
+  };
+}
+
+function bytesOf(sort: Hit["sort"]): number {
+  return sort.reduce<number>(
+    (sum, value) => sum + (typeof value === "string" ? value.length : 0),
+    0,
+  );
 }
 
 function textOfDetails(details: object): string | undefined {

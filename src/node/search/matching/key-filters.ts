@@ -1,5 +1,5 @@
 /** Finds the documents that have certain keys in a column. */
-import type { TypedList } from "../blocks/bytes.js";
+import { type TypedList, allSlots, bufferOf } from "../blocks/bytes.js";
 import { byteLengthOf, type Column } from "../blocks/value-column.js";
 import { uncachedSlotsOf } from "../blocks/word-column.js";
 import type { KeyRange } from "../fields/keys.js";
@@ -7,13 +7,17 @@ import type { PatternLeaf } from "../queries/leaves.js";
 import { everything, type Filter, type Part } from "./plan.js";
 import { scratch } from "./scratch.js";
 import { withinRanks } from "./selection.js";
-import { allSlots, intersection, type Slots, Tally } from "./slots.js";
+import { intersection, type Slots, Tally, union } from "./slots.js";
 
 type Ordinals = readonly [start: number, end: number];
 type WantedKeys = readonly KeyRange[] | PatternLeaf;
 
 /** Number of keys that a scan reads between two checks of the time. */
 const checkedKeysCount = 256;
+/** For more keys, reading all values of the column is faster than reading their lists. */
+const listedKeysCountMax = 16;
+/** For more words, counting all slots is faster than merging their lists. */
+const mergedWordsCountMax = 8;
 
 export function presenceFilter(part: Part, columns: readonly Column[]): Filter | undefined {
   if (columns.length === 0) return undefined;
@@ -35,9 +39,15 @@ export function valuesFilter(part: Part, column: Column, wanted: WantedKeys): Fi
   const [start, end] = all[0] ?? [0, 0];
   if (start === end) return undefined;
   if (end - start === keys.count) return presenceFilter(part, [column]);
+  const isOneKey = all.length === 1 && end - start === 1;
+  const isCounted = keys.kind !== "numbers" && !column.hasSlotsAsNumbers;
+  const count = isOneKey && isCounted ? column.keys.entryAt(start).number : undefined;
   return {
-    estimate: (length * countOf(all)) / keys.count,
+    estimate: count ?? (length * countOf(all)) / keys.count,
+    count,
     match(within) {
+      const listed = listedSlotsOf(column, all);
+      if (listed !== undefined) return intersection(listed, within);
       if (all.length === 1 && column.isRising()) {
         return withinRanks(
           within,
@@ -46,13 +56,26 @@ export function valuesFilter(part: Part, column: Column, wanted: WantedKeys): Fi
           end - 1,
         );
       }
-      const isOneKey = all.length === 1 && end - start === 1;
       if (!isOneKey || within.length < part.slotsCount) return matchOrdinals(column, all, within);
       // Searches often repeat a filter such as one for the level `error`.
       const load = (): Slots => matchOrdinals(column, all, within).slice();
       return column.bytes.get(`${column.head.values[0]} ${start}`, load, byteLengthOf);
     },
   };
+}
+
+/** Returns undefined unless there are few keys, and the dictionary lists the documents of each. */
+function listedSlotsOf(column: Column, all: readonly Ordinals[]): Slots | undefined {
+  if (column.head.keys.kind !== "keys" || countOf(all) > listedKeysCountMax) return undefined;
+  let slots = allSlots(0);
+  for (const [start, end] of all) {
+    for (let ordinal = start; ordinal < end; ordinal++) {
+      const listed = column.listedSlotsOf(column.keys.entryAt(ordinal));
+      if (listed === undefined) return undefined;
+      slots = union(slots, listed);
+    }
+  }
+  return slots;
 }
 
 function matchOrdinals(column: Column, all: readonly Ordinals[], within: Slots): Slots {
@@ -66,6 +89,7 @@ function matchOrdinals(column: Column, all: readonly Ordinals[], within: Slots):
 export function wordsFilter(part: Part, column: Column, wanted: WantedKeys): Filter | undefined {
   const all = ordinalsOf(part, column, wanted);
   if (all.length === 0) return undefined;
+  if (countOf(all) <= mergedWordsCountMax) return fewWordsFilter(column, all);
   return {
     estimate: (column.head.keysCount * countOf(all)) / column.head.keys.count,
     match(within) {
@@ -81,6 +105,20 @@ export function wordsFilter(part: Part, column: Column, wanted: WantedKeys): Fil
   };
 }
 
+function fewWordsFilter(column: Column, all: readonly Ordinals[]): Filter {
+  const entries = all
+    .flatMap(([start, end]) =>
+      Array.from({ length: end - start }, (_, at) => column.keys.entryAt(start + at)),
+    )
+    .sort((one, other) => one.number - other.number);
+  return {
+    estimate: entries.reduce((sum, { number }) => sum + number, 0),
+    count: entries.length === 1 ? entries[0]?.number : undefined,
+    match: (within) =>
+      intersection(within, entries.map((entry) => uncachedSlotsOf(column, entry)).reduce(union)),
+  };
+}
+
 function ordinalsOf(part: Part, column: Column, wanted: WantedKeys): Ordinals[] {
   if (!("accepts" in wanted)) {
     return wanted
@@ -89,13 +127,23 @@ function ordinalsOf(part: Part, column: Column, wanted: WantedKeys): Ordinals[] 
   }
   const runs: [start: number, end: number][] = [];
   const [start, end] = column.keys.ordinalsOf(wanted.range);
-  for (let ordinal = start; ordinal < end; ordinal++) {
-    if (ordinal % checkedKeysCount === 0) part.checkTime();
-    if (!wanted.accepts(column.keys.keyAt(ordinal))) continue;
-    const last = runs.at(-1);
-    if (last?.[1] === ordinal) last[1]++;
-    else runs.push([ordinal, ordinal + 1]);
-  }
+  const test = wanted.asciiTest?.();
+  let scannedCount = 0;
+  column.keys.scan(
+    start,
+    end,
+    (bytes, shared, length, ordinal) => {
+      if (++scannedCount % checkedKeysCount === 0) part.checkTime();
+      const isAccepted =
+        test?.(bytes, shared, length) ??
+        wanted.accepts(bufferOf(bytes).toString("latin1", 0, length));
+      if (!isAccepted) return;
+      const last = runs.at(-1);
+      if (last?.[1] === ordinal) last[1]++;
+      else runs.push([ordinal, ordinal + 1]);
+    },
+    wanted.letters,
+  );
   return runs;
 }
 

@@ -7,7 +7,8 @@ import { columnIdOf } from "../fields/indexers.js";
 import type { OutsideLeaf } from "../queries/leaves.js";
 import { constantPlan, type Part, type PartColumns, type Plan } from "./plan.js";
 import { withScratch } from "./scratch.js";
-import { allSlots, intersection, type Slots } from "./slots.js";
+import { intersection, type Slots } from "./slots.js";
+import { allSlots } from "../blocks/bytes.js";
 
 /** By the parts of a search: the paths whose type is a number. */
 const numberPaths = new WeakMap<readonly Part[], ReadonlySet<string>>();

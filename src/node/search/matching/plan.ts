@@ -23,6 +23,8 @@ export interface Part {
 export interface Filter {
   /** A rough number of matches. The filter with the fewest runs first. */
   readonly estimate: number;
+  /** The exact number of matches in the segment, if it is known without reading them. */
+  readonly count?: number | undefined;
   match(within: Slots): Slots;
 }
 
@@ -50,6 +52,7 @@ export function constantPlan(score: number, filterFor: (part: Part) => Filter | 
       if (filter === undefined) return undefined;
       return {
         estimate: filter.estimate,
+        count: filter.count,
         scoreMax: score,
         match: (within) => filter.match(within),
         addScores(slots, scores) {
@@ -64,5 +67,5 @@ export function constantPlan(score: number, filterFor: (part: Part) => Filter | 
 }
 
 export function everything({ slotsCount }: Part): Filter {
-  return { estimate: slotsCount, match: (within) => within };
+  return { estimate: slotsCount, count: slotsCount, match: (within) => within };
 }

@@ -8,24 +8,25 @@ import { type Key, keyOfNumber, onlyKey } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import type { ColumnName } from "../fields/rule.js";
 import { ColumnQueries } from "../queries/column-queries.js";
-import type { Clause } from "../queries/leaves.js";
-import type { ShardRequest, ShardResult, SortOrder } from "../queries/messages.js";
+import { type Clause, namedClausesOf } from "../queries/leaves.js";
+import type { ShardRequest, ShardResult, SortOrder, Hit } from "../queries/messages.js";
 import { parseFilteredQuery, parseQuery } from "../queries/parse-query.js";
 import { afterKeysOf, type SortKey, sortKeysOf, sortValueOf } from "../queries/sort-keys.js";
 import { shortFloatOf } from "../queries/sort-syntax.js";
 import { listOf } from "../queries/syntax.js";
 import type { QueryContext, UnmappedFields } from "../queries/targets.js";
 import { boolPlan } from "./combined-plans.js";
-import { type HitOptions, hitsOf } from "./hits.js";
+import { type HitOptions, hitsOf, briefHitsOf, candidatesWith } from "./hits.js";
 import { valuesFilter } from "./key-filters.js";
 import { matchedNamesOf } from "./matched-names.js";
 import { present, scoresOf, withScoreMin } from "./matches.js";
 import { constantPlan, type Part, type Plan } from "./plan.js";
 import { planOf } from "./planning.js";
 import { withScratch } from "./scratch.js";
-import { allSlots, type Slots } from "./slots.js";
+import { type Slots } from "./slots.js";
 import { type Candidate, TopHits } from "./top-hits.js";
 import { unmappedFieldsOf } from "./unmapped-fields.js";
+import { allSlots } from "../blocks/bytes.js";
 
 const sampledShare = 1 / 8;
 
@@ -34,6 +35,8 @@ export interface SearchedShard {
   readonly documentsCount: number;
   readonly mapping: Mapping;
   readonly nowMs: number;
+  /** Differs for each other copy, and after a restart. If omitted, all hits are whole. */
+  readonly storeId?: string | undefined;
   /** As in the sizes of blocks. */
   readonly outsidePathsMax: number;
   /** @throws RequestError after the time limit */
@@ -59,8 +62,9 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
   const context = { mapping, nowMs, hasValues, unmapped, indexName: request.indexName };
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
   const search = { shard, parts, context, clause };
+  if (request.fetched !== undefined) return fetchHits(search, request, request.fetched);
   if (request.aggregations === undefined) return findHits(search, request);
-  const { matchesCount, text: summaries } = evaluateAggregations(request.aggregations, {
+  const { matchesCount, ...summaries } = evaluateAggregations(request.aggregations, {
     parts,
     context,
     request,
@@ -72,9 +76,9 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
         boost: request.boost,
       }),
   });
-  if (request.postFilter !== undefined) return { ...findHits(search, request), summaries };
+  if (request.postFilter !== undefined) return { ...findHits(search, request), ...summaries };
   const total = Math.min(matchesCount, request.totalMax ?? Infinity);
-  return { ...findHits(search, { ...request, totalMax: 0 }), total, summaries };
+  return { ...findHits(search, { ...request, totalMax: 0 }), total, ...summaries };
 }
 
 /** For `top_hits`, which selects among the matches in one bucket. */
@@ -147,13 +151,52 @@ function findHits(search: Search, request: ShardRequest): Extract<ShardResult, {
   const score = isScored ? shortFloatOf(Math.fround(plan.score ?? 0)) : null;
   const detailsOf = detailsFinderFor(search, request, top.best);
   const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
+  const options = { mapping, keys, scoreAt, score, detailsOf };
   return {
     kind: "hits",
     total: Math.min(isAll ? documentsCount : count, totalMax),
-    hits: hitsOf(top.best, request, { mapping, keys, scoreAt, score, detailsOf }),
+    ...sentHitsOf(search, request, top.best, options),
     ...(documentsCount === 0 && { isEmpty: true }),
     ...(size + keys.length > 0 && { order: keys.map((key) => orderOf(key, shard)) }),
   };
+}
+
+function sentHitsOf(
+  search: Search,
+  request: ShardRequest,
+  best: readonly Candidate[],
+  options: HitOptions,
+): { hits: Hit[]; origin?: string } {
+  const origin = mayBeBrief(search, request, best.length) ? originOf(search.shard) : undefined;
+  if (origin === undefined) return { hits: hitsOf(best, request, options) };
+  return { hits: briefHitsOf(best, options), origin };
+}
+
+function originOf({ storeId, mapping }: SearchedShard): string | undefined {
+  return storeId && storeId + mapping.digest;
+}
+
+/** The scores of named queries depend on the other documents, which can change before a fetch. */
+function mayBeBrief({ clause }: Search, request: ShardRequest, hitsCount: number): boolean {
+  if (hitsCount <= (request.wholeHitsCountMax ?? Infinity)) return false;
+  return (
+    request.scoresNames !== true ||
+    (namedClausesOf(clause).length === 0 && request.postFilter === undefined)
+  );
+}
+
+/** A document keeps its number, so no state is pinned. The result has no origin if one is gone. */
+function fetchHits(
+  search: Search,
+  request: ShardRequest,
+  { origin, numbers }: NonNullable<ShardRequest["fetched"]>,
+): ShardResult {
+  const { shard, parts } = search;
+  const places = origin === originOf(shard) ? candidatesWith(parts, numbers) : undefined;
+  if (places === undefined) return { kind: "hits", total: 0, hits: [] };
+  const detailsOf = detailsFinderFor(search, request, places);
+  const options = { mapping: shard.mapping, keys: [], scoreAt: -1, score: null, detailsOf };
+  return { kind: "hits", total: 0, hits: hitsOf(places, request, options), origin };
 }
 
 function partOf(marked: MarkedSegment, { mapping, checkTime }: SearchedShard): Part {
@@ -180,6 +223,11 @@ function collect(parts: readonly Part[], plan: Plan, top: TopHits, totalMax: num
     const matcher = plan.matcherFor(part);
     if (matcher === undefined) continue;
     if (matcher.scoreMax < top.scoreMin && total >= totalMax) continue;
+    const { marksCount, markers } = part.marked;
+    if (!isUseful && matcher.count !== undefined && marksCount === 0 && markers === undefined) {
+      total += matcher.count;
+      continue;
+    }
     withScratch(() => {
       const all = allSlots(part.slotsCount);
       const counted = total < totalMax ? present(part, matcher.match(all)) : undefined;

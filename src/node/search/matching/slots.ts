@@ -1,18 +1,16 @@
 /** Operations on sets of documents in one segment. */
 import { hasBit } from "../blocks/marked-segment.js";
-import { slotsMax } from "../limits.js";
 import { scratch } from "./scratch.js";
+import { slotsMax } from "../limits.js";
 
 /** Rising and without repetitions. A list can be shared, so only its creator may change it. */
 export type Slots = Uint16Array;
 
 const scannedCount = 24;
-let everySlot: Slots | undefined;
-
-export function allSlots(count: number): Slots {
-  everySlot ??= new Uint16Array(slotsMax).map((_, slot) => slot);
-  return everySlot.subarray(0, count);
-}
+/** In a list that is longer by this factor, seeking is faster than reading all slots. */
+const markedLengthRatioMax = 12;
+/** By slot. All are 0 between two calls. */
+const flags = new Uint8Array(slotsMax);
 
 /** Returns the first position from `start` on whose slot is not lower. Near ones are found fast. */
 export function seek(slots: Slots, slot: number, start: number): number {
@@ -41,6 +39,7 @@ export function intersection(one: Slots, other: Slots): Slots {
   const hasNoGap = last - first === other.length - 1;
   if (hasNoGap && (one[0] ?? 0) >= first && (one.at(-1) ?? 0) <= last) return one;
   if (hasNoGap) return one.subarray(seek(one, first, 0), seek(one, last + 1, 0));
+  if (other.length < markedLengthRatioMax * one.length) return intersectionByFlags(one, other);
   const result = scratch(Uint16Array, one.length);
   let count = 0;
   for (let at = 0, position = 0; at < one.length; at++) {
@@ -49,6 +48,20 @@ export function intersection(one: Slots, other: Slots): Slots {
     if (position === other.length) break;
     if (other[position] === slot) result[count++] = slot;
   }
+  return result.subarray(0, count);
+}
+
+/** Has no condition that the processor could predict wrongly. */
+function intersectionByFlags(short: Slots, long: Slots): Slots {
+  const result = scratch(Uint16Array, short.length + 1);
+  for (let at = 0; at < short.length; at++) flags[short[at] ?? 0] = 1;
+  let count = 0;
+  for (let at = 0; at < long.length; at++) {
+    const slot = long[at] ?? 0;
+    result[count] = slot;
+    count += flags[slot] ?? 0;
+  }
+  for (let at = 0; at < short.length; at++) flags[short[at] ?? 0] = 0;
   return result.subarray(0, count);
 }
 

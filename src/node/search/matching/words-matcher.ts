@@ -6,6 +6,7 @@ import {
   shortestLengthsOf,
   type WordList,
   wordListOf,
+  slotsOfWord,
 } from "../blocks/word-column.js";
 import type { DictionaryEntry } from "../blocks/dictionary.js";
 import type { WordsLeaf } from "../queries/leaves.js";
@@ -15,7 +16,7 @@ import { joinedList } from "./joined-list.js";
 import type { Matcher, Part } from "./plan.js";
 import { scratch } from "./scratch.js";
 import { SloppyPhrase } from "./sloppy-phrase.js";
-import { intersection, type Slots } from "./slots.js";
+import { intersection, type Slots, seek } from "./slots.js";
 
 /** Number of positions that a phrase reads between two checks of the time. */
 const checkedPositionsCount = 100_000;
@@ -46,6 +47,7 @@ export function wordsMatcher(
     : undefined;
   if (rarestEntry !== undefined && scoreMax > 0 && leaf.usesLengths)
     scoreMax = scoreMaxOf(column, rarestEntry, statistics);
+  const [onlyEntry] = entries.flat().length === 1 ? entries.flat() : [];
   const cursors = (): Cursor[] => {
     const all = leaf.words.map(
       ({ position }, at) => new Cursor(joinedList(part, column, entries[at] ?? []), position),
@@ -56,8 +58,10 @@ export function wordsMatcher(
   };
   return {
     estimate,
+    count: onlyEntry?.number,
     scoreMax,
     match(within) {
+      if (onlyEntry !== undefined) return intersection(within, slotsOfWord(column, onlyEntry));
       if (entries.length === 1)
         return intersection(within, joinedList(part, column, entries[0] ?? []).slots);
       const all = cursors();
@@ -137,13 +141,14 @@ function occurrencesOf(
 ): Uint32Array {
   const counts = scratch(Uint32Array, slots.length);
   if (first === undefined) return counts.fill(0);
+  if (others.length === 0) return countsIn(first.list, slots, counts);
   let work = 0;
   for (let at = 0; at < slots.length; at++) {
     const slot = slots[at] ?? 0;
     first.moveTo(slot);
     let count = first.end - first.next;
     for (const other of others) other.moveTo(slot);
-    for (; others.length > 0 && first.next < first.end; first.next++) {
+    for (; first.next < first.end; first.next++) {
       if (!allReach(others, first.start)) count--;
       work += others.length;
       if (work < checkedPositionsCount) continue;
@@ -151,6 +156,14 @@ function occurrencesOf(
       part.checkTime();
     }
     counts[at] = count;
+  }
+  return counts;
+}
+
+function countsIn({ slots: all, ends }: WordList, slots: Slots, counts: Uint32Array): Uint32Array {
+  for (let at = 0, position = 0; at < slots.length; at++, position++) {
+    if (all[position] !== slots[at]) position = seek(all, slots[at] ?? 0, position);
+    counts[at] = (ends[position] ?? 0) - (position === 0 ? 0 : (ends[position - 1] ?? 0));
   }
   return counts;
 }

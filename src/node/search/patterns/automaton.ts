@@ -7,12 +7,24 @@
 import { invalidValue } from "../request-error.js";
 import { type Expression, Expressions, type PatternBudget, tooComplex } from "./expressions.js";
 import { automatonStatesMax, patternLengthMax } from "./limits.js";
+import { letterBitOf } from "./letters.js";
+
+const analysedTransitionsCountMax = 4096;
+
+type AsciiTest = (bytes: Uint8Array, sharedLength: number, length: number) => boolean | undefined;
 
 export interface TextPattern {
   /** Each matching text begins with it. */
   readonly start: string;
   /** True if the whole text matches. */
   readonly matches: (text: string) => boolean;
+  /** Each match has these letters, as bits of `letterBitOf`. */
+  readonly letters?: number | undefined;
+  /**
+   * Returns the same test for the bytes of sorted keys. It continues after the start that a key
+   * shares with the one before it, and returns undefined at a byte that is not ASCII.
+   */
+  readonly asciiTest?: (() => AsciiTest) | undefined;
 }
 
 export interface PatternOptions {
@@ -44,7 +56,11 @@ export function compiled(
   budget.stepsCount += source.length;
   const expressions = new Expressions(budget, ignoresCase);
   const automaton = automatonOf(parse(expressions), expressions);
-  return { start: startOf(automaton), matches: matcherOf(automaton) };
+  return {
+    start: startOf(automaton),
+    letters: requiredLettersOf(automaton),
+    ...matchersOf(automaton),
+  };
 }
 
 function automatonOf(root: Expression, expressions: Expressions): Automaton {
@@ -64,9 +80,53 @@ function automatonOf(root: Expression, expressions: Expressions): Automaton {
   return { boundaries, transitions: Uint16Array.from(transitions), areFinal };
 }
 
-function matcherOf({ boundaries, transitions, areFinal }: Automaton): TextPattern["matches"] {
+/** A letter is required if no final state can be reached without it. */
+function requiredLettersOf(automaton: Automaton): number {
+  const { boundaries, transitions } = automaton;
+  if (transitions.length > analysedTransitionsCountMax) return 0;
+  const bits = Array.from(boundaries, (first, at) =>
+    boundaries[at + 1] === first + 1 && first < 128 ? letterBitOf(first) : 0,
+  );
+  const isRequired = (bit: number): boolean => !endsWithout(automaton, (at) => bits[at] === bit);
+  return [...new Set(bits)].reduce(
+    (all, bit) => (bit !== 0 && isRequired(bit) ? all | bit : all),
+    0,
+  );
+}
+
+function endsWithout(
+  { boundaries, transitions, areFinal }: Automaton,
+  isOmitted: (classNumber: number) => boolean,
+): boolean {
+  const reached = new Set([firstState]);
+  for (const state of reached) {
+    if (areFinal[state] === true) return true;
+    for (let at = 0; at < boundaries.length && state !== failedState; at++)
+      if (!isOmitted(at)) reached.add(transitions[state * boundaries.length + at] ?? failedState);
+  }
+  return false;
+}
+
+function matchersOf({ boundaries, transitions, areFinal }: Automaton): Omit<TextPattern, "start"> {
   const asciiClasses = new Uint8Array(128).map((_, codePoint) => classOf(boundaries, codePoint));
-  return (text) => {
+  const asciiTest = (): AsciiTest => {
+    // The state after each number of bytes, up to the one at which the last test has stopped.
+    const states = [firstState];
+    const classesCount = boundaries.length;
+    let testedLength = 0;
+    return (bytes, sharedLength, length) => {
+      let at = Math.min(sharedLength, testedLength);
+      let state = states[at] ?? failedState;
+      while (at < length && state > matchedState && (bytes[at] ?? 0) < 128) {
+        state =
+          transitions[state * classesCount + (asciiClasses[bytes[at] ?? 0] ?? 0)] ?? failedState;
+        states[++at] = state;
+      }
+      testedLength = at;
+      return at < length && state > matchedState ? undefined : areFinal[state] === true;
+    };
+  };
+  const matches = (text: string): boolean => {
     let state = firstState;
     for (let at = 0; at < text.length && state > matchedState; at++) {
       const codePoint = text.codePointAt(at) ?? 0;
@@ -76,6 +136,7 @@ function matcherOf({ boundaries, transitions, areFinal }: Automaton): TextPatter
     }
     return areFinal[state] === true;
   };
+  return { matches, asciiTest };
 }
 
 function classOf(boundaries: readonly number[], codePoint: number): number {

@@ -2,6 +2,7 @@
 import type { Key, KeyRange } from "../fields/keys.js";
 import type { ColumnName } from "../fields/rule.js";
 import type { Query } from "./clause.js";
+import type { TextPattern } from "../patterns/automaton.js";
 
 /** A word of a query. An analyzer can give several keys for one position. */
 export interface Word {
@@ -43,6 +44,9 @@ export interface PatternLeaf extends Expanding {
   readonly is: "pattern";
   /** Patterns with equal digests accept the same keys. */
   readonly digest: string;
+  /** A faster `accepts` for a scan. */
+  readonly asciiTest?: TextPattern["asciiTest"];
+  readonly letters?: TextPattern["letters"];
   /** Contains all accepted keys. */
   readonly range: KeyRange;
 }

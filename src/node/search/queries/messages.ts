@@ -6,6 +6,7 @@ import { bufferOf } from "../blocks/bytes.js";
 import type { Kind } from "../fields/rule.js";
 import { resultBytesMax, shardHitsMax } from "../limits.js";
 import { invalidValue, type RequestError } from "../request-error.js";
+import type { Key } from "../fields/keys.js";
 
 /** `query`, `sort` and `searchAfter` are in OpenSearch's format. The shard validates them. */
 export interface ShardRequest {
@@ -48,6 +49,16 @@ export interface ShardRequest {
   readonly aggregations?: AggregationsRequest | undefined;
   /** The shards of the search share the memory for aggregations. A single one finishes them. */
   readonly shardsCount?: number;
+
+  // Release 0.7 ignores the members from here on.
+  /** With more hits than this, the shard may send only their order. See {@link Hit.sequence}. */
+  readonly wholeHitsCountMax?: number | undefined;
+  /** Asks for the documents of such hits, instead of a search. */
+  readonly fetched?: { readonly origin: string; readonly numbers: readonly number[] };
+  /** If true, the shard may omit the inner aggregations of many terms. */
+  readonly defersInner?: boolean | undefined;
+  /** For each deferrable aggregation: the only terms that need their inner aggregations. */
+  readonly innerKeys?: readonly (readonly Key[])[];
 }
 
 export interface AggregationsRequest {
@@ -78,6 +89,7 @@ export interface Hit {
   readonly score: number | null;
   /** Empty if the request has no `sort`. */
   readonly sort: readonly SortValue[];
+  /** In a result with an origin: the number by which the shard finds the document again. */
   readonly sequence: number;
   readonly term: number;
   readonly version: number;
@@ -117,6 +129,10 @@ export type ShardResult =
       readonly summaries?: string;
       /** True if the shard has no documents. Releases before 0.8 omit it. */
       readonly isEmpty?: true;
+      /** Names the open copy and its rules. Unless they were fetched, the hits lack their documents. */
+      readonly origin?: string;
+      /** True if the shard has omitted inner aggregations. */
+      readonly lacksInner?: true;
     }
   /** The request is invalid, or it took too long. Then the type is `timeout_exception`. */
   | {

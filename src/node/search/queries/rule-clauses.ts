@@ -101,13 +101,15 @@ export class RuleClauses {
     requireShort(given.type, given.text);
     const pattern = normalizedPattern(given, (text) => this.normalized(text, normalization));
     if (pattern.type === "prefix" && pattern.ignoresCase !== true) return this.prefix(pattern.text);
-    const { start, matches, digest } = patterns.compile(pattern);
+    const { start, matches, asciiTest, letters, digest } = patterns.compile(pattern);
     if (this.rule.type === "constant_keyword") return this.#constant(matches);
     const keyStart = this.#keyStart;
     return {
       is: "pattern",
       column: this.rule,
       digest: digest + keyStart,
+      letters,
+      asciiTest: keyStart === "" ? asciiTest : undefined,
       range: keysWithStart(keyStart + keyOfText(start)),
       accepts: (key) => key.startsWith(keyStart) && matches(textOfKey(key.slice(keyStart.length))),
     };

@@ -6,6 +6,7 @@ import { type Field, isUnmapped, type Mapping } from "../fields/mapping.js";
 import { type ColumnName, type Rule, textOf } from "../fields/rule.js";
 import { fieldNameLengthMax } from "../limits.js";
 import { fieldError } from "./syntax.js";
+import { rememberedByName } from "../fields/remembered.js";
 
 export interface QueryContext {
   readonly mapping: Mapping;
@@ -104,7 +105,7 @@ function ruleAt(
   const around =
     parent === "" ? [] : [...guessesFor(parent, mapping), mapping.guessedRule(parent, defaultText)];
   const inner = around.flatMap(({ multiFields }) => multiFields).filter((one) => one.name === name);
-  return [...inner, ...guessesFor(name, mapping), ...jsonRulesOf(name, mapping)].find(hasValues);
+  return [...inner, ...guessesFor(name, mapping), ...jsonRulesOf(mapping, name)].find(hasValues);
 }
 
 function guessesFor(name: string, mapping: Mapping): Rule[] {
@@ -114,12 +115,12 @@ function guessesFor(name: string, mapping: Mapping): Rule[] {
   return [...dates, ...others].map((detected) => mapping.guess(name, detected));
 }
 
-function jsonRulesOf(name: string, mapping: Mapping): Rule[] {
-  return [{ type: "long" }, { type: "boolean" }, defaultText].map((json) =>
+const jsonRulesOf = rememberedByName((mapping, name): readonly Rule[] =>
+  [{ type: "long" }, { type: "boolean" }, defaultText].map((json) =>
     mapping.guessedRule(name, json),
-  );
-}
+  ),
+);
 
 function fallbacksOf({ name, kind }: Rule, { mapping, hasValues }: QueryContext): Rule[] {
-  return jsonRulesOf(name, mapping).filter((rule) => rule.kind !== kind && hasValues(rule));
+  return jsonRulesOf(mapping, name).filter((rule) => rule.kind !== kind && hasValues(rule));
 }

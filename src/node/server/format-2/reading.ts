@@ -8,12 +8,15 @@ import { type BlockSizes, defaultBlockSizes } from "../../search/limits.js";
 import { searchSegments } from "../../search/matching/shard-search.js";
 import type { ShardRequest, ShardResult } from "../../search/queries/messages.js";
 import { timeoutError } from "../../search/queries/syntax.js";
-import { PendingColumnError } from "../../search/request-error.js";
+import { PendingColumnError, RequestError } from "../../search/request-error.js";
 import { isCancelled } from "../database/cancellation.js";
 import type { Connection } from "../database/connection.js";
 import { monotonicMs } from "../database/deadline.js";
 import { requireUninterrupted } from "../database/interruption.js";
 import { sizeCacheForSearches, viewOf, withView } from "./views.js";
+import type { KeyRange } from "../../search/fields/keys.js";
+import type { ColumnName } from "../../search/fields/rule.js";
+import { keyBoundsOf } from "../../search/matching/required-ranges.js";
 
 export function read(
   connection: Connection,
@@ -56,16 +59,21 @@ function copyOf({ id, sequence, term, version, body }: StoredDocument): StoredDo
   return { id, sequence, term, version, body: body && new Uint8Array(body) };
 }
 
+export interface ReadOptions {
+  /** The deadline, by `monotonicMs`. */
+  readonly untilMs: number;
+  readonly sizes: BlockSizes;
+  /** An earlier state to search. */
+  readonly pinned?: Root;
+  readonly storeId?: string;
+}
+
 /** @throws RequestError */
 export function search(
   connection: Connection,
   request: ShardRequest,
   mapping: Mapping,
-  {
-    untilMs,
-    sizes,
-    pinned,
-  }: { readonly untilMs: number; readonly sizes: BlockSizes; readonly pinned?: Root },
+  { untilMs, sizes, pinned, storeId }: ReadOptions,
 ): ShardResult {
   const checkTime = timeCheckOf(request, untilMs);
   const { nowMs = Date.now() } = request;
@@ -76,7 +84,7 @@ export function search(
     const { outsidePathsMax } = sizes;
     const shard = { segments, documentsCount, mapping, nowMs, outsidePathsMax, checkTime };
     try {
-      return searchSegments(shard, request);
+      return searchSegments({ ...shard, storeId }, request);
     } catch (error) {
       // A pinned state keeps its segments.
       if (!(error instanceof PendingColumnError) || pinned !== undefined) throw error;
@@ -98,7 +106,30 @@ export function searchNothing(
   return searchSegments(shard, request);
 }
 
-function timeCheckOf(request: ShardRequest, untilMs: number): () => void {
+/** Returns undefined if they cannot be computed now. They include replaced documents. */
+export function bounds(
+  connection: Connection,
+  column: ColumnName,
+  mapping: Mapping,
+  { untilMs, sizes }: ReadOptions,
+): KeyRange | undefined {
+  const checkTime = timeCheckOf({}, untilMs);
+  try {
+    return withView(connection, undefined, ({ recent }) =>
+      keyBoundsOf(
+        recent.all(mapping, sizes, checkTime, requireUninterrupted),
+        column,
+        mapping,
+        checkTime,
+      ),
+    );
+  } catch (error) {
+    if (error instanceof RequestError) return undefined;
+    throw error;
+  }
+}
+
+function timeCheckOf(request: Pick<ShardRequest, "searchId">, untilMs: number): () => void {
   // This clock is faster, but each thread has its own.
   const endMs = performance.now() + untilMs - monotonicMs();
   return () => {

@@ -9,12 +9,15 @@ import {
   type Task,
   uncheckedEndOf,
   updateOf,
+  conversionOf,
 } from "../../search/blocks/rebuilds.js";
 import type { ShardView } from "../../search/blocks/shard-view.js";
 import type { Mapping } from "../../search/fields/mapping.js";
 import type { BlockSizes } from "../../search/limits.js";
 import type { Connection } from "../database/connection.js";
 import { forgetView, viewOf } from "./views.js";
+import { buildSegment } from "../../search/blocks/segment-builder.js";
+import type { SegmentFormat } from "../../search/blocks/bytes.js";
 
 /** The rebuilds that a copy needs, apart from those after a change of its mapping. */
 export interface Backlog {
@@ -22,6 +25,7 @@ export interface Backlog {
   readonly recentBlocks: number;
   readonly needsCompaction: boolean;
   readonly hasSegments: boolean;
+  readonly hasOldSegments: boolean;
   /** Replaced and removed documents in the segments. */
   readonly marksCount: number;
   /** The keys of the recent rows. */
@@ -30,11 +34,16 @@ export interface Backlog {
 }
 
 export type Goal =
-  | { readonly is: "sealing" | "compaction" }
+  | { readonly is: "sealing" | "compaction" | "conversion" }
   /** The segments that begin at this number or later are known to fit the mapping. */
   | { readonly is: "update"; readonly belowNumber: number }
   /** The segments that begin at this number or later have at most this share of marked bytes. */
   | { readonly is: "cleanup"; readonly belowNumber: number; readonly shareMax: number };
+
+export interface BuildOptions {
+  readonly sizes: BlockSizes;
+  readonly format: SegmentFormat;
+}
 
 export interface Built {
   readonly rebuilt: Rebuilt;
@@ -47,6 +56,7 @@ export function backlogOf(view: ShardView, sizes: BlockSizes): Backlog {
     recentBlocks: recentBlocksOf(view, sizes),
     needsCompaction: compactionOf(view, sizes) !== undefined,
     hasSegments: view.sealed.length > 0,
+    hasOldSegments: conversionOf(view) !== undefined,
     marksCount: view.sealed.reduce((sum, { marksCount }) => sum + marksCount, 0),
     recentStart: view.root.recentStart,
     recentEnd: view.root.recentEnd,
@@ -61,13 +71,13 @@ export function build(
   connection: Connection,
   goal: Goal,
   mapping: Mapping,
-  sizes: BlockSizes,
+  { sizes, format }: BuildOptions,
 ): Built | undefined {
   try {
     const { view } = viewOf(connection);
     const task = taskOf(view, goal, mapping, sizes);
     if (task === undefined) return undefined;
-    const rebuilt = rebuild(view, task, mapping, sizes);
+    const rebuilt = rebuild(view, task, (pages) => buildSegment(pages, mapping, sizes, format));
     return { rebuilt, belowNumber: uncheckedEndOf(view, task, rebuilt) };
   } finally {
     forgetView(connection);
@@ -82,5 +92,6 @@ function taskOf(
 ): Task | undefined {
   if (goal.is === "update") return updateOf(view, mapping, goal.belowNumber);
   if (goal.is === "cleanup") return cleanupOf(view, goal.shareMax, goal.belowNumber);
+  if (goal.is === "conversion") return conversionOf(view);
   return goal.is === "sealing" ? sealingOf(view) : compactionOf(view, sizes);
 }

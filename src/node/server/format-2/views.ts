@@ -35,6 +35,7 @@ const cache = new PartCache(cachedPartsBytesMax);
 const views = new Map<ViewKey, Kept>();
 let totalBytes = 0;
 let totalDocumentsCount = 0;
+let hasSpareMemory = true;
 
 /**
  * Returns the view for the committed state. It must not follow a write in the same transaction.
@@ -69,12 +70,14 @@ export function forgetView(connection: Connection): void {
 
 export function sizeCacheForSearches(): void {
   const bytes = Math.min(cachedBytesPerDocument * totalDocumentsCount, searchedPartsBytesMax);
-  cache.bytesMax = Math.max(cachedPartsBytesMax, bytes);
+  cache.bytesMax = Math.max(cachedPartsBytesMax, hasSpareMemory ? bytes : 0);
 }
 
-/** Frees most of the cached parts. */
-export function shrinkCache(): void {
-  cache.shrinkTo(cachedPartsBytesMax / 8);
+/** Large requests need the memory more than the caches do. Returns the size of the cache. */
+export function limitCache(memory: "spare" | "scarce" | "exhausted"): number {
+  hasSpareMemory = memory === "spare";
+  if (!hasSpareMemory) cache.shrinkTo(cachedPartsBytesMax / (memory === "scarce" ? 1 : 8));
+  return cache.bytes;
 }
 
 function isSameRoot(one: Root, other: Root): boolean {

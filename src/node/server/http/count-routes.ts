@@ -11,6 +11,7 @@ import { searchShards, shardsOf } from "../requests/searches.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { numberOf, queryOfParameters, queryParameters } from "./search-options.js";
 import { indicesOf, requireResults, requireSyntax } from "./search-route.js";
+import { searchInPhases } from "../requests/search-phases.js";
 
 const reading = { methods: ["GET", "POST"], permission: "read_documents" } as const;
 
@@ -33,7 +34,7 @@ async function count(request: RouteRequest, deps: RouteDeps): Promise<RouteRespo
   const shardRequest = countRequestOf(request);
   if (shardRequest instanceof RestError) throw shardRequest;
   const indices = await indicesOf(request, deps, shardRequest);
-  const found = await searchShards(deps, shardsOf(indices), shardRequest, request);
+  const found = await searchInPhases(deps, shardsOf(indices), { request: shardRequest }, request);
   requireResults(found, shardRequest, request.query);
   return { text: JSON.stringify({ count: found.total, _shards: shardCountsOf(found) }) };
 }

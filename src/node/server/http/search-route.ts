@@ -11,7 +11,7 @@ import type { SearchedIndex } from "../requests/index-names.js";
 import { parsedBytesOf, parsingError, requestOf } from "../requests/options.js";
 import { requireKeys, switchOf } from "../requests/options.js";
 import { searchFailed } from "../requests/search-failures.js";
-import { type Found, searchShards, shardsOf } from "../requests/searches.js";
+import { type Found, shardsOf } from "../requests/searches.js";
 import { largeTurn } from "../requests/sliced.js";
 import { placeOf, readNote } from "../scrolls/notes.js";
 import { searchPoints } from "../scrolls/point-search.js";
@@ -21,6 +21,8 @@ import { keepAliveMsOf, ownerOf } from "./scroll-options.js";
 import { aggregationsTextOf, withAggregationLimits } from "./search-aggregations.js";
 import { type SearchOptions, searchOptionsOf, searchParameters } from "./search-options.js";
 import { searchResponseOf } from "./search-response.js";
+import { searchInPhases } from "../requests/search-phases.js";
+import { MissingInnerError } from "../../search/aggregations/core/buckets.js";
 
 export const searchRoute: Route = {
   methods: ["GET", "POST"],
@@ -42,13 +44,30 @@ export async function respondToSearch(
   const options = withAggregationLimits(given, deps);
   const find = options.input.body["pit"] === undefined ? findInIndices : findInPoint;
   const { found, ...ids } = await find(request, options, deps);
-  const aggregations = await aggregationsTextOf(found, options, request.hold, deps);
+  const aggregations = await aggregationsTextOf(found, options, request.hold, deps).catch(
+    (error: unknown) => {
+      if (!(error instanceof MissingInnerError)) throw error;
+      return error;
+    },
+  );
+  if (aggregations instanceof MissingInnerError)
+    return respondToSearch(request, withoutDeferring(given), deps);
   return searchResponseOf(
     { ...found, aggregations },
     options,
     { ...ids, took: request.tookMs() },
     deps,
   );
+}
+
+function withoutDeferring({ aggregations, ...others }: SearchOptions): SearchOptions {
+  return {
+    ...others,
+    aggregations: aggregations && {
+      ...aggregations,
+      tree: { ...aggregations.tree, deferrable: [] },
+    },
+  };
 }
 
 async function findInIndices(
@@ -62,7 +81,12 @@ async function findInIndices(
   const boosts = await boostsOf(options, deps);
   const indices = named.map((one) => ({ ...one, boost: boosts.get(one.index.name) }));
   if (keepAliveMs === undefined) {
-    const found = await searchShards(deps, shardsOf(indices), shardRequest, request);
+    const found = await searchInPhases(
+      deps,
+      shardsOf(indices),
+      { request: shardRequest, tree: options.aggregations?.tree },
+      request,
+    );
     requireResults(found, shardRequest, request.query);
     return { found };
   }

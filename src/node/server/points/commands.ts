@@ -3,6 +3,7 @@
  * JSON before its payload, so the main thread never parses a large search.
  */
 import { bufferOf } from "../../search/blocks/bytes.js";
+import { parseJson } from "../../../common/base/exact-number.js";
 
 export interface PointName {
   readonly id: string;
@@ -21,10 +22,23 @@ export type PointCommand =
   /** Returns the points that have a note. */
   | { readonly is: "list"; readonly owner: string };
 
-export type Command = PointCommand | { readonly is: "cancel"; readonly searchId: number };
+/** The reply has `isExcluded` if no document satisfies all these `range` queries. */
+export interface RangesCommand {
+  readonly is: "ranges";
+  readonly queries: readonly unknown[];
+  readonly nowMs: number;
+}
+
+export type Command =
+  PointCommand | RangesCommand | { readonly is: "cancel"; readonly searchId: number };
 
 export type Reply =
-  | { readonly kind: "done"; readonly ids?: readonly string[]; readonly note?: string }
+  | {
+      readonly kind: "done";
+      readonly ids?: readonly string[];
+      readonly note?: string;
+      readonly isExcluded?: true;
+    }
   | { readonly kind: "rejected"; readonly type: string; readonly reason: string };
 
 export const missingPointType = "search_context_missing_exception";
@@ -46,7 +60,7 @@ export function decodeCommand(
   if (bytes[0] !== commandStart.charCodeAt(0)) return undefined;
   const buffer = bufferOf(bytes);
   const end = buffer.indexOf("\n");
-  const command = JSON.parse(buffer.toString("utf8", 1, end)) as Command;
+  const command = parseJson(buffer.toString("utf8", 1, end)) as Command;
   return { command, payload: buffer.subarray(end + 1) };
 }
 

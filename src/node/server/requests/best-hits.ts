@@ -10,6 +10,8 @@ export interface FoundHit extends Hit {
   readonly indexName: string;
   /** Position of its shard in the search, which orders equal hits. */
   readonly shardRank: number;
+  /** Set while the hit lacks its document. */
+  readonly origin?: string | undefined;
 }
 
 export class BestHits {
@@ -30,13 +32,13 @@ export class BestHits {
   }
 
   add(
-    { hits, order: own = [] }: ShardHits,
+    { hits, order: own = [], origin }: ShardHits,
     { indexName, shardRank }: Pick<FoundHit, "indexName" | "shardRank">,
   ): void {
     if (hits.length === 0) return;
     const order = commonOrder(this.#order, own);
     const added = inOrder(hits, own, order).map((hit) =>
-      Object.assign(hit, { indexName, shardRank }),
+      Object.assign(hit, { indexName, shardRank, origin }),
     );
     const all = [...inOrder(this.hits, this.#order, order), ...added];
     // The sort is stable, so equal hits of one shard keep their order.
@@ -44,16 +46,17 @@ export class BestHits {
       all.sort((one, other) => compareHits(one, other, order) || one.shardRank - other.shardRank);
     this.#order = order;
     this.hits = all.slice(0, this.#countMax);
-    const length = this.hits.reduce((sum, hit) => sum + lengthOf(hit), 0);
-    if (length > responseBytesMax) {
-      throw illegalArgument(
-        `the hits have more than ${responseBytesMax} bytes; use a lower [size]`,
-      );
-    }
-    const bytes = textBytesPerCharacter * length + itemBytes * this.hits.length;
+    const bytes = heldBytesOf(this.hits);
     this.#hold(bytes - this.#heldBytes);
     this.#heldBytes = bytes;
   }
+}
+
+/** @throws RestError if the hits are too large for a response */
+export function heldBytesOf(hits: readonly Hit[]): number {
+  const length = hits.reduce((sum, hit) => sum + lengthOf(hit), 0);
+  if (length <= responseBytesMax) return textBytesPerCharacter * length + itemBytes * hits.length;
+  throw illegalArgument(`the hits have more than ${responseBytesMax} bytes; use a lower [size]`);
 }
 
 function lengthOf({ source = "", details = "", sort }: Hit): number {

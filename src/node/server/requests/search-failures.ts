@@ -2,7 +2,7 @@
 import { type ErrorCause, RestError, shortened } from "../../../common/rest/errors.js";
 import type { Found, ShardFailure } from "./searches.js";
 
-type Outcome = Pick<Found, "failures" | "shardsCount">;
+type Outcome = Pick<Found, "failures" | "shardsCount" | "skippedCount">;
 
 /** Returns an error in the form that is part of a larger response. */
 export function causeOf({ type, message: reason, details }: RestError): ErrorCause {
@@ -21,9 +21,9 @@ export function searchFailed({ failures, shardsCount }: Outcome): RestError {
   });
 }
 
-export function shardCountsOf({ shardsCount: total, failures }: Outcome): object {
+export function shardCountsOf({ shardsCount: total, failures, skippedCount = 0 }: Outcome): object {
   const failed = failures.length;
-  const counts = { total, successful: total - failed, skipped: 0, failed };
+  const counts = { total, successful: total - failed, skipped: skippedCount, failed };
   return failed === 0 ? counts : { ...counts, failures: failures.map(failureOf) };
 }
 

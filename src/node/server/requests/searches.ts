@@ -28,6 +28,7 @@ import { needsFormat2, searchShard, sendCommand } from "./shard-requests.js";
 import type { Shard, ShardHits } from "./shard-requests.js";
 import { SortFields } from "./sort-fields.js";
 import { Summaries } from "./summaries.js";
+import type { Key } from "../../search/fields/keys.js";
 
 export interface SearchDeps extends Pick<AssembledNode, "router"> {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -43,6 +44,8 @@ export interface SearchScope {
   readonly hold: Hold;
   /** Cancels the search, also on the shards. */
   readonly signal?: AbortSignal | undefined;
+  /** Needed for `defersInner`. Takes the aggregations of the shards, and returns `innerKeys`. */
+  readonly innerKeysIn?: (summaries: readonly string[]) => Promise<Key[][]>;
 }
 
 export interface ShardFailure extends Shard {
@@ -51,6 +54,8 @@ export interface ShardFailure extends Shard {
 
 export interface Found {
   readonly shardsCount: number;
+  /** These shards cannot have a match, so they were not searched. */
+  readonly skippedCount?: number;
   /** The other fields lack the documents of these shards. */
   readonly failures: readonly ShardFailure[];
   /** True if no shard has found a document, and each index with documents rejects the search. */
@@ -79,74 +84,109 @@ export async function searchShards(
   deps: SearchDeps,
   shards: readonly SearchedShard[],
   request: ShardRequest,
-  { hold, signal }: SearchScope,
+  scope: SearchScope,
 ): Promise<Found> {
+  const { hold, signal, innerKeysIn } = scope;
   const startMs = deps.clock.monotonicMs();
-  const shardsCount = shards.length;
-  const { send, cancel, bytes } = senderOf(deps, { ...request, shardsCount }, { hold, signal });
-  const best = new BestHits(request.size, hold);
+  const { send, cancel, bytes } = senderOf(deps, { shardsCount: shards.length, ...request }, scope);
   const fittingCount = Math.ceil(sentQueryBytesMax / bytes);
   const countMax = Math.min(searchedShardsCountMax, shards.length, fittingCount);
   hold(countMax * bytes + shards.length * shardBytes);
-  const { timeoutMs } = request;
-  const failures = new Array<ShardFailure | undefined>(shards.length);
-  const sortFields = new SortFields();
-  const summaries = new Summaries(hold);
-  const shardTotals = shards.map(() => 0);
-  const searchedNames = new Set<string>();
-  const searchOne = async ([shardRank, shard]: [number, SearchedShard]): Promise<
-    RestError | undefined
-  > => {
+  const results = new ShardResults(shards, request, hold);
+  const searchOne = async ([shardRank, shard]: RankedShard): Promise<RestError | undefined> => {
     const result =
       windowErrorOf(shard.index, request.size) ??
       formatErrorOf(shard, request) ??
       (await send(shard));
     // Holding nothing throws if the request has ended meanwhile, so no further shard is searched.
     hold(0);
-    if (result instanceof RestError) {
-      if (result.statusCode === 429) return result;
-      if (result.type === "too_many_buckets_exception") throw result;
-      failures[shardRank] = { ...shard, error: result };
-      return undefined;
-    }
-    const error = sortFields.add(shard.index.name, result.order ?? []);
-    if (error === undefined) {
-      shardTotals[shardRank] = result.total;
-      if (result.isEmpty !== true) searchedNames.add(shard.index.name);
-      summaries.add(result, shardRank);
-      best.add(result, { indexName: shard.index.name, shardRank });
-    } else failures[shardRank] = { ...shard, error };
+    if (result instanceof RestError && result.statusCode === 429) return result;
+    results.add(shardRank, shard, result);
     return undefined;
   };
-  const hasTime = (): boolean => deps.clock.monotonicMs() - startMs < (timeoutMs ?? searchMsMax);
+  const { timeoutMs = searchMsMax } = request;
+  const limits = {
+    countMax,
+    hasTime: (): boolean => deps.clock.monotonicMs() - startMs < timeoutMs,
+  };
   signal?.addEventListener("abort", cancel);
   try {
-    await forEachShard(shards.entries(), { countMax, hasTime }, searchOne);
+    await forEachShard(shards.entries(), limits, searchOne);
+    if (innerKeysIn !== undefined && results.deferred.length > 0) {
+      const innerKeys = await innerKeysIn(results.summaries.all);
+      const repeated = results.deferred.map(([rank, shard]): RankedShard => [
+        rank,
+        { ...shard, members: { ...shard.members, innerKeys } },
+      ]);
+      await forEachShard(repeated, limits, searchOne);
+    }
   } catch (error) {
     // The calls that still run must not keep hits whose memory is no longer counted.
-    best.hits = [];
+    results.best.hits = [];
     cancel();
     throw error;
   } finally {
     signal?.removeEventListener("abort", cancel);
   }
-  const areAfterMissing = sortFields.correctionOf(request);
-  if (areAfterMissing !== undefined)
-    return searchShards(deps, shards, { ...request, areAfterMissing }, { hold, signal });
-  const failed = failures.filter((one) => one !== undefined);
-  // A shard that has failed may have the field.
-  const error = failed.length === 0 ? sortFields.error : undefined;
-  if (error !== undefined) for (const shard of shards) failed.push({ ...shard, error });
-  const total = shardTotals.reduce((sum, one) => sum + one, 0);
-  return {
-    shardsCount,
-    failures: failed,
-    isRejected: total + best.hits.length === 0 && areAllRejecting(searchedNames, failed),
-    total,
-    shardTotals,
-    summaries: summaries.all,
-    hits: best.inOrder(sortFields.order),
-  };
+  const areAfterMissing = results.sortFields.correctionOf(request);
+  if (areAfterMissing === undefined) return results.found();
+  return searchShards(deps, shards, { ...request, areAfterMissing }, scope);
+}
+
+type RankedShard = readonly [shardRank: number, shard: SearchedShard];
+
+class ShardResults {
+  readonly best: BestHits;
+  readonly summaries: Summaries;
+  readonly sortFields = new SortFields();
+  /** They must be searched again, so that their hits and aggregations are from one state. */
+  readonly deferred: RankedShard[] = [];
+  readonly #shards: readonly SearchedShard[];
+  readonly #failures: (ShardFailure | undefined)[] = [];
+  readonly #totals: number[];
+  readonly #searchedNames = new Set<string>();
+
+  constructor(shards: readonly SearchedShard[], { size }: ShardRequest, hold: Hold) {
+    this.#shards = shards;
+    this.#totals = shards.map(() => 0);
+    this.best = new BestHits(size, hold);
+    this.summaries = new Summaries(hold);
+  }
+
+  /** @throws RestError */
+  add(shardRank: number, shard: SearchedShard, result: ShardHits | RestError): void {
+    const indexName = shard.index.name;
+    const error =
+      result instanceof RestError ? result : this.sortFields.add(indexName, result.order ?? []);
+    if (error?.type === "too_many_buckets_exception") throw error;
+    if (error !== undefined) this.#failures[shardRank] = { ...shard, error };
+    const hits = error === undefined && !(result instanceof RestError) ? result : undefined;
+    this.summaries.set(shardRank, hits?.summaries);
+    if (hits?.lacksInner === true) this.deferred.push([shardRank, shard]);
+    else if (hits !== undefined) {
+      this.#totals[shardRank] = hits.total;
+      if (hits.isEmpty !== true) this.#searchedNames.add(indexName);
+      this.best.add(hits, { indexName, shardRank });
+    }
+  }
+
+  found(): Found {
+    const { best, sortFields } = this;
+    const failures = this.#failures.filter((one) => one !== undefined);
+    // A shard that has failed may have the field.
+    const error = failures.length === 0 ? sortFields.error : undefined;
+    if (error !== undefined) for (const shard of this.#shards) failures.push({ ...shard, error });
+    const total = this.#totals.reduce((sum, one) => sum + one, 0);
+    return {
+      shardsCount: this.#shards.length,
+      failures,
+      isRejected: total + best.hits.length === 0 && areAllRejecting(this.#searchedNames, failures),
+      total,
+      shardTotals: this.#totals,
+      summaries: this.summaries.all,
+      hits: best.inOrder(sortFields.order),
+    };
+  }
 }
 
 /** A shard that lacks the field of a query can accept what the others of its index reject. */

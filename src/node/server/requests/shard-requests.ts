@@ -24,6 +24,8 @@ type RouterDeps = Pick<AssembledNode, "router">;
 
 interface ShardLimits extends RequestLimits {
   readonly hold: Hold;
+  /** True if the search has already waited in the queue of the shard, and was counted there. */
+  readonly isFetch?: true;
   /** These two end the wait for a rebuild. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -58,10 +60,10 @@ async function searchOnce(
   { router }: RouterDeps,
   { index, number }: Shard,
   query: Uint8Array,
-  { hold, timeoutMs: _timeoutMs, signal: _signal, ...limits }: ShardLimits,
+  { hold, timeoutMs: _timeoutMs, signal: _signal, isFetch, ...limits }: ShardLimits,
 ): Promise<ShardResult | RestError> {
   const name = { indexName: index.name, indexUuid: index.uuid, shard: number, ...limits };
-  const response = await router.searchShard(name, query);
+  const response = await router.searchShard(name, query, isFetch && { skips_queue: true });
   if (response.result !== "found") return errorOfFailure(response, index);
   const { length } = response.bytes;
   if (length > largeTextLength) {

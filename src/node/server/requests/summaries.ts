@@ -2,14 +2,13 @@
 import { illegalArgument } from "../../../common/rest/errors.js";
 import { summariesBytesMax } from "../../search/aggregations/limits.js";
 import type { Hold } from "./memory-budget.js";
-import type { ShardHits } from "./shard-requests.js";
 
 /** Includes the objects into which the merge parses the text. */
 const bytesPerCharacter = 10;
 
 export class Summaries {
   readonly #hold: Hold;
-  readonly #texts: (string | undefined)[] = [];
+  readonly #texts: string[] = [];
   #length = 0;
 
   constructor(hold: Hold) {
@@ -18,20 +17,20 @@ export class Summaries {
 
   /** In the order of the shards, so that the result does not depend on their speed. */
   get all(): string[] {
-    return this.#texts.filter((text) => text !== undefined);
+    return this.#texts.filter((text) => text !== "");
   }
 
-  /** @throws RestError */
-  add({ summaries: text }: ShardHits, shardRank: number): void {
-    if (text === undefined) return;
-    this.#length += text.length;
+  /** Replaces the earlier text of the shard. @throws RestError */
+  set(shardRank: number, text = ""): void {
+    const addedLength = text.length - (this.#texts[shardRank]?.length ?? 0);
+    this.#length += addedLength;
     if (this.#length > summariesBytesMax) {
       throw illegalArgument(
         `the aggregations of all shards have more than ${summariesBytesMax} bytes; ` +
           "use fewer buckets or sub-aggregations, or search fewer indices",
       );
     }
-    this.#hold(bytesPerCharacter * text.length);
+    this.#hold(bytesPerCharacter * addedLength);
     this.#texts[shardRank] = text;
   }
 }

@@ -2,6 +2,7 @@
  * The database of a shard copy in the main thread. It sends each call to a worker thread, remembers
  * damage, runs the work in the background, and closes the files while the copy is idle.
  */
+import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { DamagedStoreError } from "../../library/engine.js";
 import type {
@@ -25,6 +26,8 @@ import { PinnedRoots } from "./pinned-roots.js";
 import type { Stored } from "./operations.js";
 import type { ThreadPool } from "./thread-pool.js";
 import type { WalBudget, WalOwner } from "./wal-budget.js";
+import { ValueBounds } from "./value-bounds.js";
+import type { RequiredRange } from "../../search/matching/required-ranges.js";
 
 export interface StoreTimes {
   /** Includes the time that a search waits for a thread. */
@@ -72,11 +75,14 @@ export class CopyDatabase implements WalOwner {
   readonly #threads: StoreThreads;
   readonly #times: StoreTimes;
   readonly #wals: WalBudget;
+  readonly #shared: SharedMaintenance;
   readonly #databases: DatabaseDeps["databases"];
   /** The running searches and steps of a check. Each prevents a reset of the write-ahead log. */
   readonly #readers = new Set<Promise<unknown>>();
   readonly #calls = new Set<Promise<unknown>>();
   readonly #pinned = new PinnedRoots();
+  readonly #bounds = new ValueBounds();
+  readonly #storeId = randomUUID();
   #walReset: Promise<void> | undefined;
   readonly #closing = new AbortController();
   readonly #idleTimer: NodeJS.Timeout;
@@ -106,6 +112,7 @@ export class CopyDatabase implements WalOwner {
     this.path = path;
     this.blockSizes = deps.blockSizes;
     this.#wals = deps.wals;
+    this.#shared = deps.maintenance;
     this.#databases = deps.databases.set(path, this);
     this.#threads = deps.threads;
     this.#times = deps.times;
@@ -149,19 +156,21 @@ export class CopyDatabase implements WalOwner {
     const reset = this.#wals.beforeWrite(this);
     if (reset !== undefined) await reset;
     const log = batch.log.map((record) => ({ ...record, bytes: withOwnMemory(record.bytes) }));
-    this.#note(
-      await this.inWriter(
-        "apply",
-        { ...batch, log, documents: packed(batch.documents) },
-        this.blockSizes,
-      ),
-    );
+    const sent = { ...batch, log, documents: packed(batch.documents) };
+    await this.#bounds.during(async () => {
+      this.#note(await this.inWriter("apply", sent, this.blockSizes));
+    });
   }
 
   async search(query: Uint8Array, rules: ParsedRules): Promise<Uint8Array> {
     this.maintenance.noteSearch(rules);
     const untilMs = monotonicMs() + this.#times.searchMsMax;
-    const options = { untilMs, sizes: this.blockSizes, includesUnindexed: false };
+    const options = {
+      untilMs,
+      sizes: this.blockSizes,
+      includesUnindexed: false,
+      storeId: this.#storeId,
+    };
     try {
       await this.#indexAll();
     } catch {
@@ -171,6 +180,17 @@ export class CopyDatabase implements WalOwner {
     return this.#reading(() =>
       this.#call(this.#threads.searcher, "search", query, rules.text, options),
     );
+  }
+
+  /** Only for format 2. True if no document has a value in this range. */
+  excludes(range: RequiredRange, rules: ParsedRules): Promise<boolean> {
+    if (this.isDamaged) return Promise.resolve(false);
+    return this.#bounds.excludes(range, rules, (column) => {
+      const options = { untilMs: monotonicMs() + this.#times.searchMsMax, sizes: this.blockSizes };
+      return this.#reading(() =>
+        this.#call(this.#threads.searcher, "bounds", column, rules.text, options),
+      );
+    });
   }
 
   /** Only for format 2. The result keeps these rules, so that its hits keep their order. */
@@ -229,7 +249,8 @@ export class CopyDatabase implements WalOwner {
   }
 
   async #rebuild(goal: Goal, { text }: ParsedRules): Promise<number | undefined> {
-    const built = await this.#call(this.#threads.builder, "build", goal, text, this.blockSizes);
+    const options = { sizes: this.blockSizes, format: this.#shared.format };
+    const built = await this.#call(this.#threads.builder, "build", goal, text, options);
     if (built === undefined) return undefined;
     await this.#wals.beforeWrite(this);
     await this.#pinned.rebuilding(async (pinned) => {

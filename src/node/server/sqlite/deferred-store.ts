@@ -95,8 +95,9 @@ export class DeferredStore implements EmptyStore {
 
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     const decoded = decodeCommand(query);
+    const isForFiles = decoded === undefined || decoded.command.is === "ranges";
+    if (isForFiles && this.#store !== undefined) return this.#store.search(query, index);
     if (decoded !== undefined) return runCommand(this.#points, decoded.command, decoded.payload);
-    if (this.#store !== undefined) return this.#store.search(query, index);
     return this.#searchEmpty(query, await this.#deps.rulesOf(index));
   }
 

@@ -19,6 +19,7 @@ import {
   copyWalBytesMax,
   filesPerConnectionCount,
   nodeWalBytesMax,
+  youngMibs,
 } from "../limits.js";
 import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
 import { DeferredStore } from "./deferred-store.js";
@@ -30,6 +31,7 @@ import { preparerFor } from "./prepare.js";
 import { pathsIn, SqliteStore } from "./store.js";
 import { type PoolOptions, ThreadPool } from "./thread-pool.js";
 import { WalBudget, type WalLimits } from "./wal-budget.js";
+import { garbageShare } from "./garbage.js";
 
 export interface SqliteEngineOptions extends Partial<StoreTimes> {
   /** The rules are read again only if they are a new object. */
@@ -51,6 +53,7 @@ export interface SqliteEngine extends Engine {
   openEmpty(folder: string, onDamage?: OnDamage, context?: StoreContext): EmptyStore;
   preparerOf(index: IndexIdentity): Promise<Prepare>;
   isWorking(folder: string): boolean;
+  useFormat3(): void;
   hasCalls(): boolean;
   /** Ends the threads, after all stores have been closed. Idle threads do not block an exit. */
   stop(): Promise<void>;
@@ -88,6 +91,9 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
     // The masters unassign all copies of a node whose kind changes, so it stays for all formats.
     kind: "sqlite-1",
     formatMax: 2,
+    useFormat3() {
+      shared.maintenance.format = 3;
+    },
     open: (folder, onDamage, { index, format } = defaultContext) =>
       SqliteStore.open(resolve(folder), format, { ...deps, onDamage, index }),
     openEmpty: (folder, onDamage, { index } = defaultContext) =>
@@ -137,7 +143,10 @@ function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => voi
     });
   return {
     writer: poolOf(writeThreadsCount, 0.65, { isOrdered: true }),
-    searcher: poolOf(searchThreadsCount, 0.31, { hasReserve: true }),
+    searcher: poolOf(searchThreadsCount, 0.31, {
+      hasReserve: true,
+      youngMib: garbageShare < 1 ? youngMibs.usual : youngMibs.search,
+    }),
     builder: poolOf(1, 0.02, { niceness: backgroundNiceness }),
     checker: poolOf(1, 0.02, { niceness: backgroundNiceness }),
   };

@@ -1,6 +1,5 @@
 /** The functions that both disk formats have. */
 import type { LogRecord, StoreBatch, StoredDocument } from "../../library/engine.js";
-import type { Root } from "../../search/blocks/layout.js";
 import { documentsFromNumber } from "../../search/blocks/lookups.js";
 import type { NumberedDocument } from "../../search/blocks/page.js";
 import type { BlockSizes } from "../../search/limits.js";
@@ -18,7 +17,7 @@ import { parseSort } from "../format-1/sort.js";
 import * as writing1 from "../format-1/writing.js";
 import { type CheckPosition, checkStep } from "../format-2/checking.js";
 import { findRequests, readLog } from "../format-2/log.js";
-import { read, scan, search, searchNothing } from "../format-2/reading.js";
+import { read, scan, search, searchNothing, type ReadOptions } from "../format-2/reading.js";
 import { type Backlog, backlogOf } from "../format-2/rebuilding.js";
 import { readState } from "../format-2/rows.js";
 import { schema, setup, type State } from "../format-2/schema.js";
@@ -36,14 +35,9 @@ export interface Summary {
   readonly backlog?: Backlog;
 }
 
-export interface SearchOptions {
-  /** The deadline, by `monotonicMs`. */
-  readonly untilMs: number;
-  readonly sizes: BlockSizes;
+export interface SearchOptions extends ReadOptions {
   /** If true, a search in format 1 also finds unindexed documents. Only the writer can run it. */
   readonly includesUnindexed: boolean;
-  /** Only in format 2: an earlier state to search. */
-  readonly pinned?: Root;
 }
 
 export interface Format {

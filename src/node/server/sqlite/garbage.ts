@@ -26,7 +26,7 @@ export function garbageShareOf(cgroupBytes: number): number {
   return Math.min(1, (cgroupBytes || Infinity) / plannedMemoryBytes);
 }
 
-const share = garbageShareOf(process.constrainedMemory());
+export const garbageShare: number = garbageShareOf(process.constrainedMemory());
 
 let collector: ((collection: Collection) => void) | undefined;
 /** The lowest use since the last collection. */
@@ -45,15 +45,15 @@ export function readResidentBytes(): number {
 
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
 export function limitMainGarbage(residentBytes: number = readResidentBytes()): void {
-  if (residentBytes > share * urgentResidentBytesMin) limitGarbage();
-  else if (residentBytes > share * relaxedResidentBytesMax) limitGarbageIncrementally();
+  if (residentBytes > garbageShare * urgentResidentBytesMin) limitGarbage();
+  else if (residentBytes > garbageShare * relaxedResidentBytesMax) limitGarbageIncrementally();
   else measure();
 }
 
 function limitGarbageIncrementally(): void {
   const { usedBytes, heapBytes } = measure();
-  const hasFreePages = peakHeapBytes - heapBytes > share * threadFreePagesBytesMax;
-  if (!hasFreePages && usedBytes - liveBytes <= share * threadGarbageBytesMax) return;
+  const hasFreePages = peakHeapBytes - heapBytes > garbageShare * threadFreePagesBytesMax;
+  if (!hasFreePages && usedBytes - liveBytes <= garbageShare * threadGarbageBytesMax) return;
   // A collection that starts in this mode returns the free pages to the system.
   setFlagsFromString("--memory-saver-mode");
   // No function starts an incremental collection. This buffer is never written, so it gets no pages.
@@ -64,16 +64,16 @@ function limitGarbageIncrementally(): void {
   if (hasFreePages) peakHeapBytes = 0;
 }
 
-export function limitGarbage(): void {
+export function limitGarbage(bytesMax: number = threadGarbageBytesMax): void {
   let now = measure();
-  if (now.usedBytes - liveBytes > share * threadGarbageBytesMax) {
+  if (now.usedBytes - liveBytes > garbageShare * bytesMax) {
     collect({ type: "major" });
     // V8 frees the buffers of one collection at the latest when the next one starts.
     collect({ type: "minor" });
     now = measure();
     liveBytes = now.usedBytes;
   }
-  if (peakHeapBytes - now.heapBytes > share * threadFreePagesBytesMax) {
+  if (peakHeapBytes - now.heapBytes > garbageShare * threadFreePagesBytesMax) {
     // After other kinds of collections, V8 keeps the free pages, and buffers cannot use them.
     collect({ type: "major", flavor: "last-resort" });
     peakHeapBytes = 0;

@@ -18,6 +18,7 @@ import {
 } from "../limits.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { within } from "../../../common/host/pause.js";
+import type { SegmentFormat } from "../../search/blocks/bytes.js";
 
 /** The part of the maintenance that all copies of a node share. */
 export class SharedMaintenance {
@@ -28,6 +29,8 @@ export class SharedMaintenance {
   laterBlocks = 0;
   /** Number of copies with more than one block. */
   laterCopiesCount = 0;
+  /** The format of new segments. */
+  format: SegmentFormat = 2;
 
   noteChange(blocksBefore: number, blocks: number): void {
     this.firstBlocks += Math.min(blocks, 1) - Math.min(blocksBefore, 1);
@@ -51,6 +54,7 @@ export const noBacklog: Backlog = {
   recentBlocks: 0,
   needsCompaction: false,
   hasSegments: false,
+  hasOldSegments: false,
   marksCount: 0,
   recentStart: 0,
   recentEnd: 0,
@@ -241,7 +245,14 @@ export class Maintenance {
     if (needsCompaction) return { is: "compaction" };
     if (hasSegments && this.#uncheckedBelow > 0)
       return { is: "update", belowNumber: this.#uncheckedBelow };
-    return this.#cleanup ?? (maySeal ? { is: "sealing" } : undefined);
+    return this.#cleanup ?? (maySeal ? { is: "sealing" } : this.#conversion());
+  }
+
+  /** It waits while any copy is behind with its sealing, so that it does not slow down a load. */
+  #conversion(): Goal | undefined {
+    const { format, laterCopiesCount } = this.#deps.shared;
+    const isIdle = this.#isQuiet && laterCopiesCount === 0;
+    return format > 2 && isIdle && this.#backlog.hasOldSegments ? { is: "conversion" } : undefined;
   }
 
   #maySeal(): boolean {

@@ -23,8 +23,14 @@ import {
 } from "../database/files.js";
 import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "../database/notes.js";
 import { indexAll } from "../format-1/writing.js";
-import { newFields } from "../format-2/reading.js";
-import { type Backlog, build, type Built, type Goal } from "../format-2/rebuilding.js";
+import { newFields, bounds, type ReadOptions } from "../format-2/reading.js";
+import {
+  type Backlog,
+  build,
+  type Built,
+  type Goal,
+  type BuildOptions,
+} from "../format-2/rebuilding.js";
 import { readState } from "../format-2/rows.js";
 import { hasUnusedRows, removeUnusedRows } from "../format-2/unused-rows.js";
 import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
@@ -34,6 +40,8 @@ import { OpenConnections } from "./open-connections.js";
 import { packed, type PackedDocuments, type PackedPage, unpacked } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
+import type { KeyRange } from "../../search/fields/keys.js";
+import type { ColumnName } from "../../search/fields/rule.js";
 
 export interface Stored {
   readonly sizes: StoreSizes;
@@ -73,8 +81,14 @@ export interface Operations {
   move(path: string, from: string, to: string): void;
 
   // Only for format 2.
+  bounds(
+    path: string,
+    column: ColumnName,
+    rulesText: string,
+    options: ReadOptions,
+  ): KeyRange | undefined;
   newFields(path: string, rulesText: string, sizes: BlockSizes): NewField[];
-  build(path: string, goal: Goal, rulesText: string, sizes: BlockSizes): Built | undefined;
+  build(path: string, goal: Goal, rulesText: string, options: BuildOptions): Built | undefined;
   applyRebuilt(path: string, rebuilt: Rebuilt, sizes: BlockSizes, pinned?: Root): Stored;
   root(path: string): Root;
   /** Returns undefined if there are none. */
@@ -216,10 +230,12 @@ export const operations: Operations = {
   move(_, from, to) {
     moveDurably(from, to);
   },
+  bounds: (path, column, text, options) =>
+    bounds(connectionTo(path), column, ParsedRules.ofText(text).mapping, options),
   newFields: (path, text, sizes) =>
     newFields(connectionTo(path), ParsedRules.ofText(text).mapping, sizes),
-  build: (path, goal, text, sizes) =>
-    build(connectionTo(path), goal, ParsedRules.ofText(text).mapping, sizes),
+  build: (path, goal, text, options) =>
+    build(connectionTo(path), goal, ParsedRules.ofText(text).mapping, options),
   applyRebuilt(path, rebuilt, sizes, pinned) {
     requireSpaceFor(path, rebuilt);
     const connection = connectionTo(path);

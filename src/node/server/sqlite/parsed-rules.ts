@@ -4,6 +4,8 @@ import type { IndexRules } from "../../search/fields/index-rules.js";
 import { Mapping } from "../../search/fields/mapping.js";
 import { Mapping as Format1Mapping } from "../format-1/mapping.js";
 import { searchedMappingsCountMax } from "../limits.js";
+import type { RangesCommand } from "../points/commands.js";
+import { type RequiredRange, requiredRangesOf } from "../../search/matching/required-ranges.js";
 
 export class ParsedRules {
   /** By their text, the oldest first. */
@@ -12,6 +14,7 @@ export class ParsedRules {
   readonly rules: IndexRules;
   #text: string | undefined;
   #mapping: Mapping | undefined;
+  #ranges: { readonly text: string; readonly all: readonly RequiredRange[] } | undefined;
   #format1Mapping: Format1Mapping | undefined;
 
   static ofText(text: string): ParsedRules {
@@ -34,6 +37,14 @@ export class ParsedRules {
 
   get mapping(): Mapping {
     return (this.#mapping ??= new Mapping(this.rules));
+  }
+
+  /** The daily indices of one template share their rules, and get the same command. */
+  rangesOf(command: RangesCommand): readonly RequiredRange[] {
+    const text = JSON.stringify(command);
+    if (this.#ranges?.text !== text)
+      this.#ranges = { text, all: requiredRangesOf(command.queries, this.mapping, command.nowMs) };
+    return this.#ranges.all;
   }
 
   get format1Mapping(): Format1Mapping {

@@ -17,7 +17,12 @@ import type { StoredDocument, StoredPage, StoreSizes } from "../../library/engin
 import { cancelSearch } from "../database/cancellation.js";
 import { errorOf } from "../database/failures.js";
 import { conversionName, databaseNameOf } from "../database/files.js";
-import { type Command, decodeCommand, encodeReply } from "../points/commands.js";
+import {
+  type Command,
+  decodeCommand,
+  encodeReply,
+  type RangesCommand,
+} from "../points/commands.js";
 import { type FrozenCopy, HeldPoints } from "../points/held-points.js";
 import { Conversion, requireSpace } from "./conversion.js";
 import { CopyDatabase, type DatabaseDeps } from "./copy-database.js";
@@ -112,6 +117,7 @@ export class SqliteStore implements ShardStore {
 
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     const decoded = decodeCommand(query);
+    if (decoded?.command.is === "ranges") return this.#checkRanges(decoded.command, index);
     if (decoded !== undefined) return runCommand(this.#points, decoded.command, decoded.payload);
     const rules = await this.#deps.rulesOf(index);
     const database = this.#database;
@@ -160,6 +166,16 @@ export class SqliteStore implements ShardStore {
     await this.#turns.run(() => this.#database.close());
     if (this.#converting !== undefined) await ended(this.#converting);
     await this.#oldFilesRemoved;
+  }
+
+  async #checkRanges(command: RangesCommand, index: IndexIdentity): Promise<Uint8Array> {
+    const rules = await this.#deps.rulesOf(index);
+    const hasColumns = this.format > 1 && rules.rules.format > 1;
+    for (const range of hasColumns ? rules.rangesOf(command) : []) {
+      if (await this.#database.excludes(range, rules))
+        return encodeReply({ kind: "done", isExcluded: true });
+    }
+    return encodeReply({ kind: "done" });
   }
 
   async #convert(): Promise<void> {
@@ -220,8 +236,8 @@ export async function runCommand(
   command: Command,
   payload: Buffer,
 ): Promise<Uint8Array> {
-  if (command.is !== "cancel") return points.run(command, payload);
-  cancelSearch(command.searchId);
+  if (command.is === "cancel") cancelSearch(command.searchId);
+  else if (command.is !== "ranges") return points.run(command, payload);
   return encodeReply({ kind: "done" });
 }
 

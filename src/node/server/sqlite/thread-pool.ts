@@ -5,7 +5,7 @@
  * the other copies get a reserved thread. A long call there is interrupted, and repeated in a usual
  * one.
  */
-import { spareThreadsCountMax, threadCheckMs } from "../limits.js";
+import { spareThreadsCountMax, threadCheckMs, youngMibs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";
 import {
   longCallMs,
@@ -25,6 +25,8 @@ export interface PoolOptions {
   readonly hasReserve?: boolean;
   /** Default: 0. */
   readonly niceness?: number;
+  /** Size of the young generation of each heap. Default: small. */
+  readonly youngMib?: number;
   /** For all threads of the pool together. */
   readonly connectionsCountMax: () => number;
   /** Called when a thread has closed a database to stay within its limits. */
@@ -100,8 +102,14 @@ export class ThreadPool {
   }
 
   #addThread(): Thread {
-    const { connectionsCountMax, onClosed, niceness = 0 } = this.#options;
+    const {
+      connectionsCountMax,
+      onClosed,
+      niceness = 0,
+      youngMib = youngMibs.usual,
+    } = this.#options;
     const deps: ThreadDeps = {
+      youngMib,
       usage: this.#usage,
       onInterrupted: (job) => {
         this.#dispatch({ ...job, wasInterrupted: true });

@@ -34,10 +34,8 @@ export interface ThreadDeps {
   /** The listener must repeat the call. */
   readonly onInterrupted: (job: Job) => void;
   readonly usage: ThreadUsage;
+  readonly youngMib: number;
 }
-
-/** V8's default would let each thread keep much more garbage. */
-const resourceLimits = { maxYoungGenerationSizeMb: 6 };
 
 export class Thread {
   /** True if a call has made no progress between the last two checks. */
@@ -200,6 +198,7 @@ export class Thread {
     this.#shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
     this.#shared[sharedSlots.interruptedCall] = -1;
     this.#nextNumber = 0;
+    const resourceLimits = { maxYoungGenerationSizeMb: this.#deps.youngMib };
     const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {

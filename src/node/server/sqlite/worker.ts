@@ -2,13 +2,11 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { type Call, movableIn, type Reply, type SentCall, sharedSlots } from "./calls.js";
 import { failureOf } from "../database/failures.js";
-import { shrinkCache } from "../format-2/views.js";
-import { cachingResidentBytesMax, garbageCheckMs } from "../limits.js";
-import { limitGarbage, readResidentBytes } from "./garbage.js";
 import { Interruption, watchForInterruption } from "../database/interruption.js";
 import { noteDamage } from "../database/notes.js";
 import { connections, operations } from "./operations.js";
 import { lowerOwnPriority, ownThreadId } from "./thread-activity.js";
+import { limitMemory } from "./thread-memory.js";
 
 function replyTo({ name, path, rest }: Call): Reply {
   try {
@@ -38,17 +36,7 @@ function serve(call: SentCall): void {
   parentPort?.postMessage(surplusPaths.length === 0 ? reply : { ...reply, surplusPaths }, moved);
 }
 
-let checkedAtMs = 0;
-
-/** Large requests need the memory more than the caches do. */
-function limitCache(): void {
-  if (performance.now() - checkedAtMs < garbageCheckMs) return;
-  checkedAtMs = performance.now();
-  if (readResidentBytes() > cachingResidentBytesMax) shrinkCache();
-}
-
 parentPort?.on("message", (call: SentCall) => {
   serve(call);
-  limitCache();
-  limitGarbage();
+  limitMemory(call.name === "search");
 });

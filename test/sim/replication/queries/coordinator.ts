@@ -13,6 +13,9 @@ import { linksOver, routingIn } from "../../../support/node-library/simulated-li
 import { chance } from "../../seeded.js";
 import type { Scene } from "../scene.js";
 
+/** Shards are skipped only in a search on several indices. Only the coordinators know this one. */
+export const emptyIndex = "unwritten";
+
 /** The faults of the network treat it like the client with the same number. */
 export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: number): ChangeDeps {
   const { cluster, config } = scene;
@@ -27,9 +30,12 @@ export function coordinatorOf(scene: Scene, number: number, routingAgeMsMax: num
   const stopping = new AbortController().signal;
   const routerDeps = { routing, links, clock, stopping, engine: { kind: "memory-1" } };
   const router = new Router(routerDeps, scene.newProcessUuid(), config.tuning.batchBytesTarget);
+  const empty = { ...viewOf(scene.index), name: emptyIndex, uuid: emptyIndex, shardsCount: 1 };
   // No index is created or deleted in the storm, so the names need no updates.
   const view: Partial<ChangeDeps["view"]> = {
-    indices: new Map(scene.state.indices.sortedValues().map((one) => [one.name, viewOf(one)])),
+    indices: new Map(
+      [...scene.state.indices.sortedValues().map(viewOf), empty].map((one) => [one.name, one]),
+    ),
     isKnown: true,
     find: (name) => routing.find(name),
     settings: {},

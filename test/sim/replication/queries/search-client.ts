@@ -23,11 +23,15 @@ import { idsIn } from "../clients.js";
 import { indexName } from "../scene.js";
 import { Moment, type QueryScene } from "./moment.js";
 import { isMatch, nameOf, plainSearchOf } from "./plain-search.js";
+import { emptyIndex } from "./coordinator.js";
+import { searchDocuments } from "../../../support/node-library/memory-points.js";
 
 interface Response {
   readonly status?: number;
   readonly error?: unknown;
-  readonly _shards?: { readonly failures?: readonly { readonly shard: number }[] };
+  readonly _shards?: {
+    readonly failures?: readonly { readonly shard: number }[];
+  };
   readonly responses?: readonly Response[];
   readonly pit_id?: string;
 }
@@ -44,7 +48,7 @@ export class SearchClient {
   readonly #coordinators: readonly ChangeDeps[];
   readonly #random: Random;
   readonly #calledAt: number;
-  readonly #reads: { shard: number; query: string; state: CopyState }[] = [];
+  readonly #reads: { shard: number; query: string; state: CopyState; isSkipped: boolean }[] = [];
 
   constructor(context: QueryScene, coordinators: readonly ChangeDeps[], random: Random) {
     this.#context = context;
@@ -72,7 +76,10 @@ export class SearchClient {
   async pointInTime(): Promise<boolean> {
     const { scene, history } = this.#context;
     const moments = [new Moment(this.#context), new Moment(this.#context)];
-    const { pit_id: id } = await this.#send(pointRoute, [], { query: { keep_alive: "20s" } });
+    const { pit_id: id } = await this.#send(pointRoute, [], {
+      index: indexName,
+      query: { keep_alive: "20s" },
+    });
     if (id === undefined) return false;
     for (const moment of moments) moment.add([]);
     for (const moment of moments) {
@@ -106,7 +113,7 @@ export class SearchClient {
     const states = index.shards.map(({ number }) =>
       failed.includes(number) ? [] : this.#stateOf(seed, number),
     );
-    const total = index.shards.length;
+    const total = index.shards.length + Number(response.pit_id === undefined);
     const _shards = { total, successful: total - failed.length, failed: failed.length };
     const plain = plainSearchOf(seed, states);
     const text = (): string => JSON.stringify({ plain, found: response });
@@ -119,11 +126,13 @@ export class SearchClient {
   /** A search may see unacknowledged writes, or a primary that was replaced a short time ago. */
   #stateOf(seed: number, shard: number): CopyState {
     const { scene, history } = this.#context;
+    const { rangeText = nameOf(seed) } = plainSearchOf(seed);
     const read = this.#reads.findLast(
-      (one) => one.shard === shard && one.query.includes(nameOf(seed)),
+      (one) => one.shard === shard && one.query.includes(one.isSkipped ? rangeText : nameOf(seed)),
     );
     scene.findings.expect(read !== undefined, "missing shard", () => `${shard} has no failure`);
     if (read === undefined) return [];
+    if (read.isSkipped) scene.coverage.count("search: skipped shard");
     const sequences = new Map(read.state.map(({ id, sequence }) => [id, sequence]));
     for (const { input, output, returnedAt } of history) {
       if (output === undefined || returnedAt >= this.#calledAt - termAgeMsMax) continue;
@@ -144,7 +153,7 @@ export class SearchClient {
     const node = pick(this.#random, this.#coordinators);
     const deps = { ...node, router: this.#observed(node.router) } as RouteDeps;
     const request: Partial<RouteRequest> = {
-      index: indexName,
+      index: `${indexName},${emptyIndex}`,
       query: {},
       body: Buffer.from(lines.map((line) => JSON.stringify(line)).join("\n")),
       caller: { name: "reader", via: "plain", roles: [] },
@@ -163,18 +172,45 @@ export class SearchClient {
   #observed(router: Router): Partial<Router> {
     const { scene } = this.#context;
     return {
+      askShards: async (names, query, deadlineMs) => {
+        const replies = await router.askShards(names, query, deadlineMs);
+        return names.map(({ shard }, at) => {
+          const [reply = "", state] = textOf(replies[at] ?? Buffer.of()).split("\n");
+          if (state !== undefined)
+            this.#reads.push({
+              shard,
+              query: textOf(query),
+              state: JSON.parse(state) as CopyState,
+              isSkipped: true,
+            });
+          return Buffer.from(reply);
+        });
+      },
       searchShard: async (name, query, flags) => {
+        if (name.indexName === emptyIndex) return searchEmpty(query);
+        const isFetch = flags?.skips_queue === true && textOf(query).includes('"fetched":');
+        const isRepeated = textOf(query).includes('"innerKeys":');
+        // Writes and failovers need time to happen between the phases.
+        if (isFetch || isRepeated) await scene.wait(pick(this.#random, [0, 0, 300, 3000]));
         const response = await router.searchShard(name, query, flags);
         if (response.result !== "found") return response;
-        const { state }: ResultWithState = decodeResult(response.bytes);
+        const result: ResultWithState = decodeResult(response.bytes);
+        const { state } = result;
         if (state === undefined) return response;
+        if (isFetch)
+          scene.coverage.count(`search: fetch ${"origin" in result ? "succeeds" : "misses"}`);
+        if (isRepeated) scene.coverage.count("search: inner aggregations for the winners");
         if (chance(this.#random, 0.1)) {
           scene.coverage.count("search: overloaded shard");
           return { ...response, bytes: encodeResult(overload) };
         }
-        this.#reads.push({ shard: name.shard, query: textOf(query), state });
+        this.#reads.push({ shard: name.shard, query: textOf(query), state, isSkipped: false });
         return response;
       },
     };
   }
+}
+
+function searchEmpty(query: Uint8Array): { result: "found"; bytes: Uint8Array } {
+  return { result: "found", bytes: searchDocuments([], query) };
 }

@@ -3,8 +3,7 @@ import { expect, it } from "vitest";
 import { parseJson } from "../../../../src/common/base/exact-number.js";
 import { findJsonFault } from "../../../../src/common/base/json-fault.js";
 import { parseStrictJson } from "../../../../src/common/base/strict-json.js";
-import { ByteReader, ByteWriter } from "../../../../src/node/search/blocks/bytes.js";
-import { Dictionary, writeDictionary } from "../../../../src/node/search/blocks/dictionary.js";
+import { ByteReader, ByteWriter, SegmentWriter } from "../../../../src/node/search/blocks/bytes.js";
 import { hashOfId, idFilterOf, passes } from "../../../../src/node/search/blocks/id-filter.js";
 import { PartCache } from "../../../../src/node/search/blocks/part-cache.js";
 import { SegmentBytes } from "../../../../src/node/search/blocks/segment-bytes.js";
@@ -17,6 +16,13 @@ import {
   textOfKey,
 } from "../../../../src/node/search/fields/keys.js";
 import { diceOf } from "../../../support/node/dice.js";
+import { writeDictionary } from "../../../../src/node/search/blocks/key-dictionary.js";
+import { dictionaryOf } from "../../../../src/node/search/blocks/value-column.js";
+import { hashOf, murmurOf } from "../../../../src/node/search/aggregations/core/hashes.js";
+import { writeNumbers } from "../../../../src/node/search/blocks/number-dictionary.js";
+import type { Dictionary, KeyVisitor } from "../../../../src/node/search/blocks/dictionary.js";
+import { assertDefined } from "../../../../src/common/base/assert.js";
+import { regexpPatternOf } from "../../../../src/node/search/patterns/regexp.js";
 
 const compare = <T>(one: T, other: T): number => Number(one > other) - Number(one < other);
 
@@ -39,30 +45,106 @@ it.each([0, 1, 2, 127, 128, 129, 257])(
   },
 );
 
-it.each([1, 63, 64, 65, 128, 64 * 128 + 1])(
-  "a dictionary with %i keys finds each key and gap",
-  (length) => {
-    const keys = Array.from({ length }, (_, at) => "\xff".repeat(at % 60) + keyOfNumber(at)).sort();
-    const writer = new ByteWriter();
-    const head = writeDictionary(writer, keys, (ordinal) => {
-      writer.json(ordinal);
-      return 3 * ordinal;
-    });
-    const bytes = SegmentBytes.inMemory(new PartCache(30_000), writer.written);
-    const dictionary = new Dictionary(bytes, head);
-    const found = keys.map((key, at) => {
-      const payload = bytes.read(dictionary.entryAt(at).payload).toString();
-      return [
-        dictionary.keyAt(at),
-        dictionary.find(key)?.number,
-        payload,
-        dictionary.countBefore(`${key}\0`),
-        dictionary.find(`${key}\0`),
-      ];
-    });
-    expect(found).toEqual(keys.map((key, at) => [key, 3 * at, String(at), at + 1, undefined]));
-  },
-);
+it.each(
+  [1, 63, 64, 65, 128, 64 * 128 + 1].flatMap(
+    (length) =>
+      [
+        [length, 2],
+        [length, 3],
+      ] as const,
+  ),
+)("a dictionary with %i keys in format %i finds each key and gap", (length, format) => {
+  const keys = Array.from({ length }, (_, at) => "\xff".repeat(at % 60) + keyOfNumber(at)).sort();
+  const writer = new SegmentWriter(format);
+  const head = writeDictionary(writer, keys, (ordinal) => {
+    writer.json(ordinal);
+    return 3 * ordinal;
+  });
+  const bytes = SegmentBytes.inMemory(new PartCache(30_000), writer.written);
+  const dictionary = dictionaryOf(bytes, head);
+  const found = keys.map((key, at) => {
+    const payload = bytes.read(dictionary.entryAt(at).payload).toString();
+    return [
+      dictionary.keyAt(at),
+      dictionary.find(key)?.number,
+      payload,
+      dictionary.countBefore(`${key}\0`),
+      dictionary.find(`${key}\0`),
+    ];
+  });
+  expect(found).toEqual(keys.map((key, at) => [key, 3 * at, String(at), at + 1, undefined]));
+});
+
+function scanned(dictionary: Dictionary, start: number, end: number): string[] {
+  const keys: string[] = [];
+  dictionary.scan(start, end, (bytes, shared, length, ordinal) => {
+    const rest = Buffer.from(bytes).toString("latin1", shared, length);
+    keys[ordinal - start] = (keys.at(-1) ?? "").slice(0, shared) + rest;
+  });
+  return keys;
+}
+
+it.each([1, 2, 3, 16, 17, 33, 64, 65])("keys of %i different bytes are read back", (count) => {
+  const { some, below } = diceOf(count);
+  const keyOf = (): string => String.fromCharCode(...some(0, 40, () => 255 - 3 * below(count)));
+  const keys = [...new Set(some(300, 300, keyOf))].sort();
+  const writer = new SegmentWriter();
+  const head = writeDictionary(writer, keys, () => 0);
+  const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
+  expect(head.alphabet?.length).toBe(count > 64 ? undefined : count);
+  expect(keys.map((key) => dictionary.ordinalOf(key))).toEqual([...keys.keys()]);
+  expect(scanned(dictionary, 7, keys.length - 1)).toEqual(keys.slice(7, -1));
+});
+
+it("a scan for a pattern omits only groups without its letters", () => {
+  const { some, below, pick } = diceOf(1);
+  const keyOf = (): string => `${below(1e6)}${below(300) === 0 ? pick(["Zap", "zap", "zip"]) : ""}`;
+  const keys = [...new Set(some(5000, 5000, keyOf))].sort();
+  const writer = new SegmentWriter();
+  const head = writeDictionary(writer, keys, () => 0);
+  const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
+  const visited: string[] = [];
+  const visit: KeyVisitor = (bytes, _, length) =>
+    visited.push(Buffer.from(bytes).toString("latin1", 0, length));
+  dictionary.scan(0, keys.length, visit, regexpPatternOf(".*[zZ]a[p-q]").letters);
+  expect(visited.filter((key) => /zap/i.test(key))).toEqual(keys.filter((key) => /zap/i.test(key)));
+  expect(visited.length).toBeLessThan(keys.length / 3);
+});
+
+it.each([1, 2, 127, 128, 129, 300])("%i numbers with gaps of each size are read back", (length) => {
+  const { pick, below } = diceOf(length);
+  for (let width = 0; width <= 44; width++) {
+    const [gap, factor] = [pick([1, 1000, 2 ** 32]), pick([1, 1, 1, 0.5, 0.1])];
+    let last = pick([0, -5000, 1.7e12, 1 - 2 ** 53]);
+    const next = (): number =>
+      (last += gap + pick([0, 2 ** width - 1, below(2 ** Math.min(width, 32))]));
+    const numbers = [...new Set(Array.from({ length }, () => factor * next()))];
+    numbers.push(...pick([[], [], [Infinity]]));
+    const [keys, writer] = [numbers.map(keyOfNumber), new ByteWriter()];
+    const head = assertDefined(writeNumbers(writer, keys), "doubles have all their digits");
+    const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
+    const numberAt = dictionary.numberReader();
+    expect(numbers.map((_, at) => numberAt(at))).toEqual(numbers);
+    expect(keys.map((key) => dictionary.ordinalOf(key))).toEqual([...keys.keys()]);
+    expect(scanned(dictionary, 0, keys.length)).toEqual(keys);
+  }
+});
+
+it("a long with more digits than a double is not stored as a number", () => {
+  const writer = new ByteWriter();
+  expect([writeNumbers(writer, [1, 2n ** 53n + 1n].map(keyOfNumber)), writer.length]).toEqual([
+    undefined,
+    0,
+  ]);
+});
+
+it("the hash of a key is that of release 0.7, so that their distinct counts can be merged", () => {
+  const { some, below } = diceOf(1);
+  for (const key of some(500, 500, () => String.fromCharCode(...some(0, 9, () => below(256))))) {
+    const low = murmurOf(key, 0x5bd1e995) & (2 ** 20 - 1);
+    expect(hashOf(key)).toBe((murmurOf(key, 0x1b56c4e9) >>> 0) * 2 ** 20 + low);
+  }
+});
 
 it("keys sort like their numbers, and keep all digits", () => {
   const edges = [0n, 2n ** 53n, 2n ** 63n, 2n ** 64n - 2049n].flatMap((edge) =>

@@ -4,9 +4,13 @@ import { regexpPatternOf } from "../../../../src/node/search/patterns/regexp.js"
 import { similarWordsOf } from "../../../../src/node/search/patterns/similar-words.js";
 import { type Dice, diceOf } from "../../../support/node/dice.js";
 import { editsCountOf } from "./model/plain-patterns.js";
+import { letterBitOf } from "../../../../src/node/search/patterns/letters.js";
 
 const textOf = ({ some, pick }: Dice): string =>
   some(0, 5, () => pick(["a", "a", "b", "1", "😀"])).join("");
+
+const lettersOf = (text: string): number =>
+  Buffer.from(text).reduce((all, byte) => all | letterBitOf(byte), 0);
 
 /** Uses only the syntax that Lucene shares with JavaScript. */
 function regexpOf(dice: Dice, levelsMax: number): string {
@@ -25,12 +29,27 @@ export function describeRandomPatterns(roundsCount: number): void {
     const dice = diceOf(1);
     for (let round = 0; round < roundsCount; round++) {
       const [wanted, excluded] = [regexpOf(dice, 1), regexpOf(dice, 1)];
-      const { start, matches } = regexpPatternOf(`${wanted}&~(${excluded})`);
+      const {
+        start,
+        matches,
+        asciiTest,
+        letters = 0,
+      } = regexpPatternOf(`${wanted}&~(${excluded})`);
       const reference = new RegExp(`^(?!${excluded}$)${wanted}$`, "u");
       const texts = dice.some(30, 30, () => textOf(dice));
       const found = texts.filter(matches);
       expect(found, reference.source).toEqual(texts.filter((text) => reference.test(text)));
       expect(found.filter((text) => !text.startsWith(start))).toEqual([]);
+      expect(found.filter((text) => (lettersOf(text) & letters) !== letters)).toEqual([]);
+      const [test, sorted] = [
+        asciiTest?.(),
+        texts.map((text) => Buffer.from(text)).sort((one, other) => one.compare(other)),
+      ];
+      const scanned = sorted.filter((bytes, at) => {
+        const sharedLength = bytes.findIndex((byte, offset) => byte !== sorted[at - 1]?.[offset]);
+        return test?.(bytes, Math.max(0, sharedLength), bytes.length) ?? matches(String(bytes));
+      });
+      expect(scanned.map(String).sort(), reference.source).toEqual(found.sort());
     }
   });
 

@@ -8,9 +8,11 @@ export interface NodeHeartbeatResponse {
   'cluster_uuid'?: (string);
   'accepts_plain_text'?: (boolean);
   'allowed_disk_format'?: (number);
+  'allows_disk_format_3'?: (boolean);
   '_cluster_uuid'?: "cluster_uuid";
   '_accepts_plain_text'?: "accepts_plain_text";
   '_allowed_disk_format'?: "allowed_disk_format";
+  '_allows_disk_format_3'?: "allows_disk_format_3";
 }
 
 export interface NodeHeartbeatResponse__Output {
@@ -19,7 +21,9 @@ export interface NodeHeartbeatResponse__Output {
   'cluster_uuid'?: (string);
   'accepts_plain_text'?: (boolean);
   'allowed_disk_format'?: (number);
+  'allows_disk_format_3'?: (boolean);
   '_cluster_uuid'?: "cluster_uuid";
   '_accepts_plain_text'?: "accepts_plain_text";
   '_allowed_disk_format'?: "allowed_disk_format";
+  '_allows_disk_format_3'?: "allows_disk_format_3";
 }

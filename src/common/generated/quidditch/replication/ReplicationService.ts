@@ -4,6 +4,8 @@ import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
 import type { AppendRequest as _quidditch_replication_AppendRequest, AppendRequest__Output as _quidditch_replication_AppendRequest__Output } from '../../quidditch/replication/AppendRequest.js';
 import type { AppendResponse as _quidditch_replication_AppendResponse, AppendResponse__Output as _quidditch_replication_AppendResponse__Output } from '../../quidditch/replication/AppendResponse.js';
+import type { AskRequest as _quidditch_replication_AskRequest, AskRequest__Output as _quidditch_replication_AskRequest__Output } from '../../quidditch/replication/AskRequest.js';
+import type { AskResponse as _quidditch_replication_AskResponse, AskResponse__Output as _quidditch_replication_AskResponse__Output } from '../../quidditch/replication/AskResponse.js';
 import type { FetchRequest as _quidditch_replication_FetchRequest, FetchRequest__Output as _quidditch_replication_FetchRequest__Output } from '../../quidditch/replication/FetchRequest.js';
 import type { FetchResponse as _quidditch_replication_FetchResponse, FetchResponse__Output as _quidditch_replication_FetchResponse__Output } from '../../quidditch/replication/FetchResponse.js';
 import type { JoinRequest as _quidditch_replication_JoinRequest, JoinRequest__Output as _quidditch_replication_JoinRequest__Output } from '../../quidditch/replication/JoinRequest.js';
@@ -24,6 +26,15 @@ export interface ReplicationServiceClient extends grpc.Client {
   append(argument: _quidditch_replication_AppendRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_replication_AppendResponse__Output>): grpc.ClientUnaryCall;
   append(argument: _quidditch_replication_AppendRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_replication_AppendResponse__Output>): grpc.ClientUnaryCall;
   append(argument: _quidditch_replication_AppendRequest, callback: grpc.requestCallback<_quidditch_replication_AppendResponse__Output>): grpc.ClientUnaryCall;
+  
+  Ask(argument: _quidditch_replication_AskRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
+  Ask(argument: _quidditch_replication_AskRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
+  Ask(argument: _quidditch_replication_AskRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
+  Ask(argument: _quidditch_replication_AskRequest, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
+  ask(argument: _quidditch_replication_AskRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
+  ask(argument: _quidditch_replication_AskRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
+  ask(argument: _quidditch_replication_AskRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
+  ask(argument: _quidditch_replication_AskRequest, callback: grpc.requestCallback<_quidditch_replication_AskResponse__Output>): grpc.ClientUnaryCall;
   
   Fetch(argument: _quidditch_replication_FetchRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_replication_FetchResponse__Output>): grpc.ClientUnaryCall;
   Fetch(argument: _quidditch_replication_FetchRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_replication_FetchResponse__Output>): grpc.ClientUnaryCall;
@@ -75,6 +86,8 @@ export interface ReplicationServiceClient extends grpc.Client {
 export interface ReplicationServiceHandlers extends grpc.UntypedServiceImplementation {
   Append: grpc.handleUnaryCall<_quidditch_replication_AppendRequest__Output, _quidditch_replication_AppendResponse>;
   
+  Ask: grpc.handleUnaryCall<_quidditch_replication_AskRequest__Output, _quidditch_replication_AskResponse>;
+  
   Fetch: grpc.handleUnaryCall<_quidditch_replication_FetchRequest__Output, _quidditch_replication_FetchResponse>;
   
   Join: grpc.handleUnaryCall<_quidditch_replication_JoinRequest__Output, _quidditch_replication_JoinResponse>;
@@ -89,6 +102,7 @@ export interface ReplicationServiceHandlers extends grpc.UntypedServiceImplement
 
 export interface ReplicationServiceDefinition extends grpc.ServiceDefinition {
   Append: MethodDefinition<_quidditch_replication_AppendRequest, _quidditch_replication_AppendResponse, _quidditch_replication_AppendRequest__Output, _quidditch_replication_AppendResponse__Output>
+  Ask: MethodDefinition<_quidditch_replication_AskRequest, _quidditch_replication_AskResponse, _quidditch_replication_AskRequest__Output, _quidditch_replication_AskResponse__Output>
   Fetch: MethodDefinition<_quidditch_replication_FetchRequest, _quidditch_replication_FetchResponse, _quidditch_replication_FetchRequest__Output, _quidditch_replication_FetchResponse__Output>
   Join: MethodDefinition<_quidditch_replication_JoinRequest, _quidditch_replication_JoinResponse, _quidditch_replication_JoinRequest__Output, _quidditch_replication_JoinResponse__Output>
   Read: MethodDefinition<_quidditch_replication_ReadRequest, _quidditch_replication_ReadResponse, _quidditch_replication_ReadRequest__Output, _quidditch_replication_ReadResponse__Output>

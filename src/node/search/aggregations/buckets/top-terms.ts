@@ -3,11 +3,18 @@
  * the sub-aggregations only for those that it sends. If it has few terms, it sends all of them,
  * which makes the merged result exact.
  */
-import { runToEnd, type Steps } from "../../../../common/base/steps.js";
+import { runToEnd, type Steps, mapSteps } from "../../../../common/base/steps.js";
 import type { Key } from "../../fields/keys.js";
 import type { Aggregation, Children, Context, Documents } from "../core/aggregation.js";
 import type { MergeScope, Result, ShardScope } from "../core/aggregation.js";
-import { type Bucket, bucketOf, bucketsByKey, firstSteps, isLeaf } from "../core/buckets.js";
+import {
+  type Bucket,
+  bucketOf,
+  bucketsByKey,
+  firstSteps,
+  isLeaf,
+  MissingInnerError,
+} from "../core/buckets.js";
 import { type KeyedBucket, mergeBucket, summariesAt, totalOf } from "../core/buckets.js";
 import type { Options } from "../core/options.js";
 import { exactTermsCountMax } from "../limits.js";
@@ -46,6 +53,8 @@ interface Selection extends TermsKind {
   /** True if no bucket of the response can follow the first `size` ones of a shard. */
   readonly isDecidedByShard: boolean;
   readonly showsErrors: boolean;
+  /** Its position in {@link Needs.deferrable}, if it is there. */
+  readonly position: number | undefined;
 }
 
 export const topTermsKeys: readonly string[] = [
@@ -72,7 +81,11 @@ export function topTerms(
   const size = options.integer("size", 1) ?? 10;
   const countMin = options.integer("min_doc_count", 0) ?? 1;
   const shardCountMin = Math.min(countMin, options.integer("shard_min_doc_count", 0) ?? 0);
+  const { needs, parents } = context;
+  const isDeferrable = parents.length === 0 && !isLeaf(children) && !order.hasMetrics;
+  needs.readsOthers ||= countMin === 0;
   const selection: Selection = {
+    position: isDeferrable ? needs.deferrable.length : undefined,
     ...kind,
     children,
     order,
@@ -83,6 +96,11 @@ export function topTerms(
     isDecidedByShard: context.isFinal || (order.by === "key" && countMin <= 1),
     showsErrors: options.flag("show_term_doc_count_error") === true,
   };
+  if (isDeferrable) {
+    const winnersOf = (summaries: readonly Summary[]): Steps<Key[]> =>
+      winnersIn(selection, summaries);
+    needs.deferrable.push({ name: options.owner.name, winnersOf });
+  }
   return {
     evaluate: (documents, scope) => evaluate(selection, documents, scope),
     merge: (summaries: readonly Summary[], scope) => merge(selection, summaries, scope),
@@ -166,15 +184,21 @@ function select(selection: Selection, terms: Terms, scope: ShardScope): Selected
 }
 
 function evaluate(selection: Selection, documents: Documents, scope: ShardScope): Summary {
-  const { children, order, isDecidedByShard } = selection;
+  const { children, order, isDecidedByShard, position, shardSize } = selection;
   const uncounted = selection.countMin === 0 ? scope.allDocuments() : [];
   const terms = selection.termsOf(documents, uncounted, scope);
   const { terms: sent, ...found } = select(selection, terms, scope);
   scope.budget.addBuckets(sent.length);
-  const byKey = isLeaf(children) ? undefined : terms.documentsOf(sent.map(({ key }) => key));
+  const wanted =
+    position === undefined ? undefined : scope.innerKeysOf(position, sent.length > shardSize);
+  const keys = isLeaf(children)
+    ? []
+    : sent.map(({ key }) => key).filter((key) => wanted?.has(key) ?? true);
+  const byKey = keys.length === 0 ? undefined : terms.documentsOf(keys);
   const buckets = sent.map(({ key, count }): KeyedBucket<Key> => {
     scope.budget.addResult(JSON.stringify(key).length);
-    return [key, byKey ? bucketOf(children, byKey.get(key) ?? [], scope) : [count]];
+    const hasInner = byKey !== undefined && (wanted?.has(key) ?? true);
+    return [key, hasInner ? bucketOf(children, byKey.get(key) ?? [], scope) : [count]];
   });
   const error = order.by === "frequent" ? (sent.at(-1)?.count ?? 0) : -1;
   return {
@@ -182,6 +206,17 @@ function evaluate(selection: Selection, documents: Documents, scope: ShardScope)
     otherCount: found.documentsCount - countOf(sent),
     error: isDecidedByShard || sent.length === found.termsCount ? 0 : error,
   };
+}
+
+function* winnersIn(
+  { order, size, countMin }: Selection,
+  summaries: readonly Summary[],
+): Steps<Key[]> {
+  const byKey = yield* bucketsByKey(summaries.map(({ buckets }) => buckets));
+  const terms = yield* mapSteps([...byKey], ([key, buckets]) => ({ key, count: totalOf(buckets) }));
+  const frequent = terms.filter(({ count }) => count >= countMin);
+  const best = yield* firstSteps(frequent, order.compare, Math.ceil(1.2 * size));
+  return best.map(({ key }) => key);
 }
 
 function* merge(
@@ -207,6 +242,8 @@ function* merge(
   const results: Result[] = [];
   for (const { key } of best) {
     const buckets = byKey.get(key) ?? [];
+    if (selection.position !== undefined && buckets.some(([, inner]) => inner === undefined))
+      throw new MissingInnerError();
     const result = yield* mergeBucket(selection.describe(key, scope), children, buckets, scope);
     if (selection.showsErrors) result["doc_count_error_upper_bound"] = errorOf(buckets);
     results.push(result);

@@ -10,6 +10,7 @@ import type { AggregationBudget } from "./aggregation-budget.js";
 import type { Source } from "./source.js";
 import type { ValueFormat } from "./value-format.js";
 import type { Values } from "./values.js";
+import type { Key } from "../../fields/keys.js";
 
 /** At least one document of one segment. */
 export interface Piece {
@@ -34,6 +35,12 @@ export interface ShardScope {
   readonly isWeighted: boolean;
   /** Returns false if the exact terms have exceeded the budget. */
   maySendAllTerms(): boolean;
+  /**
+   * Returns the terms that need their inner aggregations, or undefined for all.
+   *
+   * @param position One in {@link Needs.deferrable}.
+   */
+  innerKeysOf(position: number, hasManyTerms: boolean): ReadonlySet<Key> | undefined;
   countOf(documents: Documents): number;
   fieldOf(source: Source): Field;
   readonly formatOf: (source: Source) => ValueFormat;
@@ -95,6 +102,16 @@ export interface Needs {
   readonly queries: unknown[];
   /** The searches of `top_hits`. A global one ignores the query. */
   readonly hits: { readonly body: JsonObject; readonly isGlobal: boolean }[];
+  /** The outermost terms whose winners depend only on their counts. */
+  readonly deferrable: Deferrable[];
+  /** True if a result depends on documents that do not match the query. */
+  readsOthers: boolean;
+}
+
+export interface Deferrable {
+  readonly name: string;
+  /** Returns the keys of the response, and a few that can replace them after further writes. */
+  winnersOf(summaries: readonly unknown[]): Steps<Key[]>;
 }
 
 export interface Context {

@@ -7,6 +7,9 @@ import type { Children, Documents, MergeScope, Named, Result, ShardScope } from 
 export type Bucket = readonly [count: number, summaries?: readonly unknown[]];
 export type KeyedBucket<Key> = readonly [key: Key, bucket: Bucket];
 
+/** A term has become a winner after the winners were chosen. The search must be repeated. */
+export class MissingInnerError extends Error {}
+
 const bytesPerSummary = 16;
 const bytesPerMember = 24;
 const bucketsPerStepCount = 256;

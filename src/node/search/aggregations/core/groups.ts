@@ -4,7 +4,7 @@ import { afterAllKeys, type Key, keyAfter, keyOfNumber } from "../../fields/keys
 import { scratch, withScratch } from "../../matching/scratch.js";
 import type { Documents, Field, Piece, ShardScope } from "./aggregation.js";
 import { type Frequencies, frequenciesOf, splitSlots } from "./ordinals.js";
-import { hashesOf, numbersOf, type Values } from "./values.js";
+import { type Values } from "./values.js";
 
 /** Returns the key of the bucket of a number. A higher number never has a lower key. */
 export type Round = (value: number) => number;
@@ -35,7 +35,7 @@ export class SegmentGroups {
     this.#round = round;
     this.#frequencies = frequenciesOf(values, piece.slots);
     const { ordinals } = this.#frequencies;
-    this.#ends = round && endsOfGroups(ordinals, numbersOf(values), round);
+    this.#ends = round && endsOfGroups(ordinals, values, round);
     this.length = (this.#ends ?? ordinals).length;
     const listsCount = piece.slots.length === values.slotsCount ? 1 : 2;
     scope.budget.hold(listsCount * ordinals.byteLength + 8 * (this.#ends?.length ?? 0));
@@ -44,7 +44,7 @@ export class SegmentGroups {
   keyAt(at: number): Key {
     const ordinal = this.#frequencies.ordinals[this.#startOf(at)] ?? 0;
     if (this.#round === undefined) return this.#values.keyAt(ordinal);
-    return keyOfNumber(this.#round(numbersOf(this.#values)[ordinal] ?? 0));
+    return keyOfNumber(this.#round(this.#values.numberAt(ordinal)));
   }
 
   /** @throws RequestError if the search lacks this much free memory, or has no time left */
@@ -56,9 +56,30 @@ export class SegmentGroups {
 
   /** Returns the hash of each key. Not for rounded keys. */
   hashes(): Float64Array {
-    const [all, { ordinals }] = [hashesOf(this.#values), this.#frequencies];
+    const [all, { ordinals }] = [this.#values.hashes(), this.#frequencies];
     if (ordinals.length === all.length) return all;
-    return new Float64Array(ordinals.length).map((_, at) => all[ordinals[at] ?? 0] ?? 0);
+    const some = new Float64Array(ordinals.length);
+    for (let at = 0; at < some.length; at++) some[at] = all[ordinals[at] ?? 0] ?? 0;
+    return some;
+  }
+
+  /** True if the count of each group is the number of its values. */
+  get countsValues(): boolean {
+    return this.#round === undefined && !this.#scope.isWeighted;
+  }
+
+  get valuesCount(): number {
+    return this.#frequencies.ends.at(-1) ?? 0;
+  }
+
+  /** Returns the groups with so many values, or undefined for too many. Not for rounded keys. */
+  positionsFrom(countMin: number, lengthMax: number): number[] | undefined {
+    const { ends } = this.#frequencies;
+    const positions: number[] = [];
+    for (let at = 0, start = 0; at < ends.length; start = ends[at++] ?? 0) {
+      if ((ends[at] ?? 0) - start >= countMin && positions.push(at) > lengthMax) return undefined;
+    }
+    return positions;
   }
 
   countBefore(key: Key): number {
@@ -119,8 +140,8 @@ export class SegmentGroups {
 }
 
 /** Rounds only a few numbers of a large group. */
-function endsOfGroups(ordinals: Uint32Array, numbers: Float64Array, round: Round): number[] {
-  const keyAt = (at: number): number => round(numbers[ordinals[at] ?? 0] ?? 0);
+function endsOfGroups(ordinals: Uint32Array, { numberAt }: Values, round: Round): number[] {
+  const keyAt = (at: number): number => round(numberAt(ordinals[at] ?? 0));
   const ends: number[] = [];
   for (let last = 0; last < ordinals.length; ends.push(++last)) {
     const key = keyAt(last);

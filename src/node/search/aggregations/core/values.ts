@@ -2,7 +2,7 @@
 import { firstNotBefore, toTypedSums, type TypedList, typedListOf } from "../../blocks/bytes.js";
 import { byteLengthOf, type Column } from "../../blocks/value-column.js";
 import { type Key, keyOfNumber, numberOfKey } from "../../fields/keys.js";
-import { hashOf } from "./hashes.js";
+import { hashOf, hashOfBytes } from "./hashes.js";
 
 export interface Values {
   readonly slotsCount: number;
@@ -12,8 +12,9 @@ export interface Values {
   /** The position of each slot's first ordinal, and the end. Undefined if each slot has one. */
   readonly starts: Uint32Array | undefined;
   readonly keyAt: (ordinal: number) => Key;
-  /** Converts all keys. The name identifies the conversion in the cache. */
-  readonly converted: (name: string, convert: (key: Key) => number) => Float64Array;
+  readonly numberAt: (ordinal: number) => number;
+  /** Returns the hash of each key. */
+  readonly hashes: () => Float64Array;
   /** Keeps a list that depends only on these values. */
   readonly cached: <List extends ArrayBufferView>(name: string, load: () => List) => List;
 }
@@ -21,14 +22,6 @@ export interface Values {
 /** Up to this number, the keys of a column are cached as strings, which maps find faster. */
 const listedKeysCountMax = 4096;
 const bytesPerKey = 40;
-
-export function numbersOf(values: Values): Float64Array {
-  return values.converted("numbers", (key) => Number(numberOfKey(key)));
-}
-
-export function hashesOf(values: Values): Float64Array {
-  return values.converted("hashes", hashOf);
-}
 
 export function valuesOfColumn(column: Column, slotsCount: number, isNanos: boolean): Values {
   const { head, keys, bytes } = column;
@@ -38,19 +31,26 @@ export function valuesOfColumn(column: Column, slotsCount: number, isNanos: bool
   const adjusted = isNanos ? inMilliseconds : (key: Key): Key => key;
   const slots = column.slots();
   let read: Values["keyAt"] | undefined;
+  let readNumber: Values["numberAt"] | undefined;
+  const keyAt: Values["keyAt"] = (ordinal) => adjusted((read ??= keyReaderOf(column))(ordinal));
   return {
     slotsCount,
     keysCount: head.keys.count,
     isMultiValued: head.length > head.documentsCount,
     ordinals: column.ordinals(),
     starts: slots && cached("starts", () => startsOf(slots, slotsCount)),
-    keyAt: (ordinal) => adjusted((read ??= keyReaderOf(column))(ordinal)),
-    converted: (name, convert) =>
-      cached(name, () => {
-        const list = new Float64Array(head.keys.count);
-        const keyAt = keys.reader("uncached");
-        for (let at = 0; at < list.length; at++) list[at] = convert(adjusted(keyAt(at)));
-        return list;
+    keyAt,
+    numberAt: isNanos
+      ? (ordinal) => Number(numberOfKey(keyAt(ordinal)))
+      : (ordinal) => (readNumber ??= keys.numberReader())(ordinal),
+    hashes: () =>
+      cached("hashes", () => {
+        const hashes = new Float64Array(head.keys.count);
+        if (isNanos) return hashes.map((_, at) => hashOf(keyAt(at)));
+        keys.scan(0, hashes.length, (key, _shared, length, ordinal) => {
+          hashes[ordinal] = hashOfBytes(key, length);
+        });
+        return hashes;
       }),
     cached,
   };
@@ -61,9 +61,10 @@ function inMilliseconds(key: Key): Key {
 }
 
 function keyReaderOf({ head, keys, bytes }: Column): Values["keyAt"] {
-  const { count, index } = head.keys;
+  const { count, index, kind } = head.keys;
   // The index has each 64th key, so its size shows if the keys are long.
-  if (count > listedKeysCountMax || index[1] > listedKeysCountMax) return keys.reader("cached");
+  if (kind === "numbers" || count > listedKeysCountMax || index[1] > listedKeysCountMax)
+    return keys.reader("cached");
   const keyAt = keys.reader("uncached");
   const list = bytes.get(
     `${head.values[0]} keys`,
@@ -95,7 +96,8 @@ export function constantValues(key: Key, slotsCount: number): Values {
     ordinals: new Uint8Array(slotsCount),
     starts: undefined,
     keyAt: () => key,
-    converted: (_, convert) => Float64Array.of(convert(key)),
+    numberAt: () => Number(numberOfKey(key)),
+    hashes: () => Float64Array.of(hashOf(key)),
     cached: localCache(),
   };
 }
@@ -122,11 +124,13 @@ function withKey(values: Values, key: Key, ordinal: number): Values {
     keysCount: values.keysCount + 1,
     ordinals: new Uint32Array(values.ordinals).map((old) => old + Number(old >= ordinal)),
     keyAt: (at) => (at === ordinal ? key : values.keyAt(at - Number(at > ordinal))),
-    converted: (name, convert) =>
-      cached(name, () => {
+    numberAt: (at) =>
+      at === ordinal ? Number(numberOfKey(key)) : values.numberAt(at - Number(at > ordinal)),
+    hashes: () =>
+      cached("hashes", () => {
         const list = new Float64Array(values.keysCount + 1);
-        list.set(values.converted(name, convert));
-        list.copyWithin(ordinal + 1, ordinal)[ordinal] = convert(key);
+        list.set(values.hashes());
+        list.copyWithin(ordinal + 1, ordinal)[ordinal] = hashOf(key);
         return list;
       }),
   };

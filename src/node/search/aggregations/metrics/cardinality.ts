@@ -5,7 +5,6 @@ import type { Options } from "../core/options.js";
 import { frequenciesOf, ordinalsAt } from "../core/ordinals.js";
 import { readerOfMembers } from "../core/paths.js";
 import { anyValues, sourceKeys, sourceOf } from "../core/source.js";
-import { hashesOf } from "../core/values.js";
 import { exactCardinalityCountMax } from "../limits.js";
 import { type CounterJson, DistinctCounter } from "./distinct-counter.js";
 
@@ -30,7 +29,7 @@ export function cardinality(options: Options, context: Context): Aggregation<Cou
             slots.length < values.keysCount
               ? ordinalsAt(values, slots)
               : frequenciesOf(values, slots).ordinals;
-          counter.addAt(hashesOf(values), ordinals);
+          counter.addAt(values.hashes(), ordinals);
         });
       }
       if (context.isFinal) return counter.count;

@@ -3,7 +3,7 @@ import { withScratch } from "../../matching/scratch.js";
 import type { Slots } from "../../matching/slots.js";
 import type { Documents, Field } from "../core/aggregation.js";
 import { ordinalsAt } from "../core/ordinals.js";
-import { numbersOf, type Values } from "../core/values.js";
+import { type Values } from "../core/values.js";
 
 /** The argument of {@link Moments.add}. In JSON, an infinite number is a string. */
 export type MomentsList = ArrayLike<number | string>;
@@ -56,17 +56,17 @@ export function momentsOf(documents: Documents, field: Field): Moments {
 }
 
 function listOf(values: Values, slots: Slots): number[] {
-  return withScratch(() => addUp(ordinalsAt(values, slots), numbersOf(values)));
+  return withScratch(() => addUp(ordinalsAt(values, slots), values));
 }
 
-function addUp(ordinals: Uint32Array, numbers: Float64Array): number[] {
+function addUp(ordinals: Uint32Array, { numberAt }: Values): number[] {
   let min = Infinity;
   let max = -Infinity;
   let squares = 0;
   let sum = 0;
   let lost = 0;
   for (let at = 0; at < ordinals.length; at++) {
-    const value = numbers[ordinals[at] ?? 0] ?? 0;
+    const value = numberAt(ordinals[at] ?? 0);
     if (value < min) min = value;
     if (value > max) max = value;
     squares += value * value;

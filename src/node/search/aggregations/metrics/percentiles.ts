@@ -5,7 +5,6 @@ import { doubleText } from "../core/number-format.js";
 import type { Options } from "../core/options.js";
 import { frequenciesOf } from "../core/ordinals.js";
 import { numbers, sourceKeys, sourceOf } from "../core/source.js";
-import { numbersOf } from "../core/values.js";
 import { type Distribution, numberAtRank, sampled, unionSteps } from "./distribution.js";
 import { numbersResult } from "./results.js";
 
@@ -48,8 +47,8 @@ export function percentiles(options: Options, context: Context): Aggregation<Sum
       const samples = documents.map(({ part, slots }): Distribution => {
         const values = scope.fieldOf(source).valuesIn(part);
         if (values === undefined) return [[], []];
-        const [{ ordinals, ends }, list] = [frequenciesOf(values, slots), numbersOf(values)];
-        const sample = sampled((at) => round(list[ordinals[at] ?? 0] ?? 0), ends, share);
+        const { ordinals, ends } = frequenciesOf(values, slots);
+        const sample = sampled((at) => round(values.numberAt(ordinals[at] ?? 0)), ends, share);
         scope.budget.hold(3 * bytesPerNumber * sample[0].length);
         return sample;
       });

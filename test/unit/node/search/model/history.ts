@@ -40,11 +40,12 @@ const scales: readonly Scale[] = [
     stepsCount: 25,
   },
 ];
-const goals: readonly Goal[] = [
+export const goals: readonly Goal[] = [
   { is: "sealing" },
   { is: "sealing" },
   { is: "compaction" },
   { is: "compaction" },
+  { is: "conversion" },
   { is: "update", belowNumber: Infinity },
   { is: "cleanup", belowNumber: Infinity, shareMax: 0 },
 ];

@@ -1,4 +1,5 @@
 /** Bugs that the comparison with a plain scan must find. */
+import { join } from "node:path";
 import type { Mutation } from "../../../../sim/mutants/mutant.js";
 
 const rows: readonly (readonly [name: string, file: string, find: string, replace: string])[] = [
@@ -40,11 +41,60 @@ const rows: readonly (readonly [name: string, file: string, find: string, replac
     "numberPathsOf(parts).has(path)",
     "false",
   ],
+  ["counts-marked-documents", "matching/shard-search", " && marksCount === 0", ""],
+  [
+    "counts-despite-exclusions",
+    "matching/combined-plans",
+    "1 && excluded.length === 0 ? filters[0]?.count",
+    "1 ? filters[0]?.count",
+  ],
+  [
+    "reads-one-list-of-slots",
+    "matching/key-filters",
+    "slots = union(slots, listed)",
+    "slots = listed",
+  ],
+  ["reads-gaps-as-ordinals", "blocks/value-column", "isRising ? toTypedSums(list) : list", "list"],
+  [
+    "skips-the-highest-value",
+    "matching/required-ranges",
+    "to = keyAfter(keys.max)",
+    "to = keys.max",
+  ],
+  ["bounds-forget-a-segment", "matching/required-ranges", "if (keys.min < from) from", "from"],
+  [
+    "skips-for-an-optional-range",
+    "matching/required-ranges",
+    "({ filter, must }) =>",
+    "({ filter, should: must }) =>",
+  ],
+  [
+    "skips-terms-without-matches",
+    "aggregations/buckets/top-terms",
+    "||= countMin === 0",
+    "||= false",
+  ],
+  [
+    "skips-despite-global",
+    "aggregations/parse",
+    "needs.readsOthers = true",
+    "needs.readsOthers = false",
+  ],
+  ["keeps-bounds-after-a-write", "../server/sqlite/value-bounds", "this.#batchesCount += 1;", ""],
+  ["reads-bounds-during-a-write", "../server/sqlite/value-bounds", " || this.#isChanging", ""],
+  ["fetches-from-another-copy", "matching/shard-search", "origin === originOf(shard) ?", "true ?"],
+  ["fetches-the-next-document", "blocks/segment", " && numberAt(slot) === number", ""],
+  [
+    "omits-inner-aggregations",
+    "aggregations/buckets/top-terms",
+    "throw new MissingInnerError();",
+    ";",
+  ],
 ];
 
 export const blockMutants: readonly Mutation[] = rows.map(([name, file, find, replace]) => ({
   name,
-  file: `node/search/${file}.ts`,
+  file: join("node/search", `${file}.ts`),
   find,
   replace,
 }));

@@ -17,9 +17,13 @@ if (name !== undefined)
     ),
   );
 const { checkHistory } = await import("./history.js");
+const { checkPhases } = await import("./phases.js");
 let seed = Number(first);
 try {
-  for (; seed <= Number(last); seed++) checkHistory(seed);
+  for (; seed <= Number(last); seed++) {
+    await checkPhases(seed);
+    checkHistory(seed);
+  }
 } catch (error) {
   if (!(error instanceof AssertionError)) throw error;
   process.stdout.write(`seed ${seed} differs: ${error.message}\n`);

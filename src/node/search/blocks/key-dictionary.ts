@@ -1,0 +1,159 @@
+/**
+ * A dictionary of any keys, in groups. Its index is a group with the first key and the span of each
+ * other one. In format 2, the payloads of a group precede it. In format 3, all payloads come first,
+ * so that a scan reads only keys, and each group begins with the end of its payloads.
+ */
+import { type Key, numberOfKey } from "../fields/keys.js";
+import { ByteReader, type SegmentWriter, type Span, startAt } from "./bytes.js";
+import {
+  boundsOf,
+  Dictionary,
+  type DictionaryEntry,
+  type DictionaryHead,
+  type KeyVisitor,
+} from "./dictionary.js";
+import { alphabetOf, type GroupParts, groupWriterOf, KeyGroup } from "./key-groups.js";
+import type { SegmentBytes } from "./segment-bytes.js";
+import { KeyScanner } from "./key-scanner.js";
+import { letterBitOf } from "../patterns/letters.js";
+
+const groupLength = 64;
+
+/** @param writeEntry Writes the payload of a key, and returns its number. */
+export function writeDictionary(
+  writer: SegmentWriter,
+  keys: readonly Key[],
+  writeEntry: (ordinal: number) => number,
+): DictionaryHead {
+  const isOld = writer.format === 2;
+  const alphabet = isOld ? undefined : alphabetOf(keys);
+  const writeGroup = groupWriterOf(writer, alphabet);
+  const index = {
+    keys: new Array<Key>(),
+    numbers: new Array<number>(),
+    lengths: new Array<number>(),
+  };
+  const add = (parts: GroupParts, payloadsEnd?: number): void => {
+    const start = writer.length;
+    if (payloadsEnd !== undefined) writer.number(payloadsEnd);
+    writeGroup(parts);
+    index.keys.push(parts.keys[0] ?? "");
+    index.numbers.push(start);
+    index.lengths.push(writer.length - start);
+  };
+  const waiting: [GroupParts, number][] = [];
+  for (let first = 0; first < keys.length; first += groupLength) {
+    const group = keys.slice(first, first + groupLength);
+    const lengths: number[] = [];
+    const numbers = group.map((_, at) => {
+      const start = writer.length;
+      const number = writeEntry(first + at);
+      lengths.push(writer.length - start);
+      return number;
+    });
+    if (isOld) add({ keys: group, numbers, lengths });
+    else waiting.push([{ keys: group, numbers, lengths }, writer.length]);
+  }
+  for (const group of waiting) add(...group);
+  const span = writer.spanOf(() => {
+    writeGroup(index);
+  });
+  if (isOld) return { ...boundsOf(keys), index: span };
+  const writeLetters = (): void => {
+    writer.list(waiting.map(([group]) => lettersOf(group.keys)));
+  };
+  const letters = waiting.length > 1 ? writer.spanOf(writeLetters) : undefined;
+  return { ...boundsOf(keys), index: span, kind: "keys", alphabet, letters };
+}
+
+function lettersOf(keys: readonly Key[]): number {
+  let letters = 0;
+  for (const key of keys)
+    for (let at = 0; at < key.length; at++) letters |= letterBitOf(key.charCodeAt(at));
+  return letters;
+}
+
+export class KeyDictionary extends Dictionary {
+  readonly #bytes: SegmentBytes;
+
+  constructor(bytes: SegmentBytes, head: DictionaryHead) {
+    super(head);
+    this.#bytes = bytes;
+  }
+
+  keyAt(ordinal: number): Key {
+    return this.#groupOf(ordinal).keyAt(ordinal % groupLength);
+  }
+
+  entryAt(ordinal: number): DictionaryEntry {
+    const group = this.#groupOf(ordinal);
+    const at = ordinal % groupLength;
+    const start = group.payloadsEnd - (group.ends.at(-1) ?? 0) + startAt(group.ends, at);
+    return { number: group.numbers[at] ?? 0, payload: [start, group.lengthAt(at)] };
+  }
+
+  reader(mode: "cached" | "uncached"): (ordinal: number) => Key {
+    let group: KeyGroup | undefined;
+    let first = 0;
+    return (ordinal) => {
+      if (group === undefined || ordinal < first || ordinal >= first + groupLength) {
+        first = ordinal - (ordinal % groupLength);
+        group = this.#groupOf(ordinal, mode === "cached");
+      }
+      return group.keyAt(ordinal - first);
+    };
+  }
+
+  numberReader(): (ordinal: number) => number {
+    const keyAt = this.reader("cached");
+    return (ordinal) => Number(numberOfKey(keyAt(ordinal)));
+  }
+
+  scan(start: number, end: number, visit: KeyVisitor, letters = 0): void {
+    const { count, kind, alphabet } = this.head;
+    const [index, scanner] = [this.#index, new KeyScanner(alphabet, start, end, visit)];
+    const present = letters === 0 ? undefined : this.#letters;
+    for (let first = start - (start % groupLength); first < end; first += groupLength) {
+      if (((present?.[first / groupLength] ?? letters) & letters) !== letters) continue;
+      const reader = new ByteReader(this.#bytes.read(spanIn(index, first / groupLength)));
+      if (kind !== undefined) reader.number();
+      scanner.scan(reader, first, Math.min(groupLength, count - first));
+    }
+  }
+
+  protected countBeforeInner(key: Key): number {
+    const first = Math.max(0, this.#index.countBefore(key) - 1) * groupLength;
+    return first + this.#groupOf(first).countBefore(key);
+  }
+
+  get #letters(): Uint32Array | undefined {
+    const { count, letters } = this.head;
+    const decode = (reader: ByteReader): Uint32Array =>
+      reader.fill(new Uint32Array(Math.ceil(count / groupLength)));
+    return letters && this.#bytes.decoded(letters, decode, ({ byteLength }) => byteLength);
+  }
+
+  get #index(): KeyGroup {
+    const { count, index, alphabet } = this.head;
+    return this.#bytes.decoded(
+      index,
+      (reader) => new KeyGroup(reader, Math.ceil(count / groupLength), alphabet),
+      KeyGroup.bytesOf,
+    );
+  }
+
+  #groupOf(ordinal: number, isCached = true): KeyGroup {
+    const { kind, alphabet } = this.head;
+    const at = Math.floor(ordinal / groupLength);
+    const count = Math.min(groupLength, this.head.count - at * groupLength);
+    const span = spanIn(this.#index, at);
+    const decode = (reader: ByteReader): KeyGroup =>
+      new KeyGroup(reader, count, alphabet, kind === undefined ? span[0] : reader.number());
+    if (!isCached) return decode(new ByteReader(this.#bytes.read(span)));
+    return this.#bytes.decoded(span, decode, KeyGroup.bytesOf);
+  }
+}
+
+function spanIn(index: KeyGroup, at: number): Span {
+  return [index.numbers[at] ?? 0, index.lengthAt(at)];
+}

@@ -1,0 +1,162 @@
+/**
+ * Saves work in a search on several shards. No step changes the result.
+ *
+ * 1. Shards whose values are outside a required range are skipped.
+ * 2. A shard with many hits sends only their order. One with many terms sends only their counts,
+ *    and is then searched again, with inner aggregations for the winners.
+ * 3. The documents of the best hits are fetched. If that fails, the search runs in one phase.
+ */
+import { forEachLimited } from "../../../common/host/for-each-limited.js";
+import { RestError } from "../../../common/rest/errors.js";
+import { innerKeysIn } from "../../search/aggregations/merge.js";
+import type { Tree } from "../../search/aggregations/parse.js";
+import { rangeQueriesIn } from "../../search/matching/required-ranges.js";
+import { encodeRequest, type ShardRequest, withMembers } from "../../search/queries/messages.js";
+import {
+  fetchedHitsCountMin,
+  largeTextLength,
+  searchedShardsCountMax,
+  skipCheckMs,
+  searchMsMax,
+} from "../limits.js";
+import { encodeCommand, encodeReply } from "../points/commands.js";
+import { type FoundHit, heldBytesOf } from "./best-hits.js";
+import {
+  type Found,
+  type SearchDeps,
+  type SearchedShard,
+  type SearchScope,
+  searchShards,
+} from "./searches.js";
+import { searchShard } from "./shard-requests.js";
+import { runSliced } from "./sliced.js";
+import { assertDefined } from "../../../common/base/assert.js";
+
+export interface PhasedSearch {
+  readonly request: ShardRequest;
+  readonly tree?: Tree | undefined;
+}
+
+const excluded = Buffer.from(encodeReply({ kind: "done", isExcluded: true }));
+
+/** A request with a `timeout` gets one phase, because a second one could not keep that time. */
+export async function searchInPhases(
+  deps: SearchDeps,
+  all: readonly SearchedShard[],
+  { request: given, tree }: PhasedSearch,
+  scope: SearchScope,
+): Promise<Found> {
+  if (all.length < 2 || given.timeoutMs !== undefined) return searchShards(deps, all, given, scope);
+  const request = { nowMs: Date.now(), ...given, shardsCount: all.length };
+  const shards = tree?.readsOthers === true ? all : await withoutExcluded(deps, all, request);
+  const isSingle = shards.length === 1;
+  const first = {
+    ...request,
+    wholeHitsCountMax: isSingle ? undefined : Math.ceil(request.size / shards.length),
+    defersInner: (tree?.deferrable.length ?? 0) > 0,
+  };
+  const choose = (texts: readonly string[]): ReturnType<NonNullable<SearchScope["innerKeysIn"]>> =>
+    runSliced(
+      innerKeysIn(assertDefined(tree, "only aggregations are deferred"), texts),
+      deps.clock,
+      texts.some(({ length }) => length > largeTextLength),
+    );
+  const { hold, signal } = scope;
+  const found = await searchShards(deps, shards, first, { hold, signal, innerKeysIn: choose });
+  const skippedCount = all.length - shards.length;
+  // A skipped shard can have the sorted field that the others lack, or accept what they reject.
+  const isDoubtful =
+    skippedCount > 0 && found.failures.some(({ error }) => error.statusCode === 400);
+  const hits = isDoubtful
+    ? undefined
+    : await withDocuments(deps, shards, { request, found }, scope);
+  if (hits === undefined) return searchShards(deps, all, request, scope);
+  return { ...found, hits, shardsCount: all.length, skippedCount };
+}
+
+/** Keeps at least one shard, which validates the request. */
+async function withoutExcluded(
+  { router }: SearchDeps,
+  shards: readonly SearchedShard[],
+  { query, nowMs }: ShardRequest & { readonly nowMs: number },
+): Promise<readonly SearchedShard[]> {
+  const queries = rangeQueriesIn(query);
+  // The shards of one index usually have the same bounds.
+  if (queries.length === 0 || shards[0]?.index === shards.at(-1)?.index) return shards;
+  const names = shards.map(({ index, number }) => ({
+    indexName: index.name,
+    indexUuid: index.uuid,
+    shard: number,
+  }));
+  const replies = await router.askShards(
+    names,
+    encodeCommand({ is: "ranges", queries, nowMs }),
+    skipCheckMs,
+  );
+  const rest = shards.filter((_, at) => !excluded.equals(replies[at] ?? Buffer.of()));
+  return rest.length > 0 ? rest : shards.slice(-1);
+}
+
+/** Returns undefined if a document is gone, or if its shard has failed, moved or restarted. */
+async function withDocuments(
+  deps: SearchDeps,
+  shards: readonly SearchedShard[],
+  { request, found }: { readonly request: ShardRequest; readonly found: Found },
+  { hold, signal }: SearchScope,
+): Promise<readonly FoundHit[] | undefined> {
+  const brief = found.hits.filter(({ origin }) => origin !== undefined);
+  if (brief.length === 0) return found.hits;
+  const common = encodeRequest({ ...request, aggregations: undefined, acceptsPieces: true });
+  const whole = new Map<FoundHit, FoundHit>();
+  let isComplete = true;
+  await forEachLimited(
+    partsOf(brief),
+    common.length > largeTextLength ? 1 : searchedShardsCountMax,
+    async (part) => {
+      const [{ shardRank, origin = "", indexName }] = part;
+      const shard = assertDefined(shards[shardRank], "each hit has a shard");
+      const fetched = { origin, numbers: part.map(({ sequence }) => sequence) };
+      const query = withMembers(common, { ...shard.members, indexName, fetched });
+      const result =
+        isComplete && signal?.aborted !== true
+          ? await searchShard(deps, shard, query, {
+              waitMs: 0,
+              runMs: searchMsMax,
+              hold,
+              signal,
+              isFetch: true,
+            })
+          : undefined;
+      if (result instanceof RestError || result?.origin !== origin) {
+        isComplete = false;
+        return;
+      }
+      hold(heldBytesOf(result.hits));
+      for (const [at, hit] of part.entries()) {
+        whole.set(hit, {
+          ...hit,
+          ...result.hits[at],
+          score: hit.score,
+          sort: hit.sort,
+          origin: undefined,
+        });
+      }
+    },
+  );
+  if (whole.size < brief.length) return undefined;
+  const hits = found.hits.map((hit) => whole.get(hit) ?? hit);
+  heldBytesOf(hits);
+  return hits;
+}
+
+type Part = [FoundHit, ...FoundHit[]];
+
+/** Two threads share many hits of one shard. The order of the numbers reads each page once. */
+function partsOf(hits: readonly FoundHit[]): Part[] {
+  return [...Map.groupBy(hits, ({ shardRank }) => shardRank).values()].flatMap((some) => {
+    some.sort((one, other) => one.sequence - other.sequence);
+    const parts =
+      some.length < 2 * fetchedHitsCountMin ? [some] : [some.splice(0, some.length >> 1), some];
+    return parts as Part[];
+  });
+}
