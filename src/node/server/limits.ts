@@ -167,12 +167,13 @@ export const urgentResidentBytesMin: number = 768 * 2 ** 20;
 export const threadFreePagesBytesMax: number = 64 * 2 ** 20;
 /** V8's default for the young generation would let each thread keep much more garbage. */
 export const youngMibs = { usual: 6, search: 24 } as const;
-/** Below this resident memory of the node, a thread that searches may keep more garbage and more decoded parts. */
+/** Below this resident memory of the node, a thread that searches may keep more decoded parts. */
 export const spareResidentBytesMax: number = 640 * 2 ** 20;
-export const searchGarbageBytesMax: number = 64 * 2 ** 20;
+/** The garbage that such a thread may keep, up to {@link cachingResidentBytesMax}. */
+export const searchGarbageBytesMax: number = 160 * 2 ** 20;
 export const garbageCheckMs = 50;
-/** The same for a thread that keeps many decoded parts, and has no calls. */
-export const idleCacheCheckMs = 250;
+/** The same for a search thread without calls. */
+export const idleCacheCheckMs = 500;
 /** Calls that a thread has received and not answered. */
 export const sentCallsCountMax = 3;
 /** Per pool: threads that can be added while all others are stalled. */

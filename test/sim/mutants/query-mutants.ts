@@ -87,8 +87,8 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
   {
     name: "skips-a-shard-without-a-reply",
     file: "node/server/requests/search-phases.ts",
-    find: "!excluded.equals(replies[at] ?? Buffer.of())",
-    replace: "replies[at]?.length > 0 && !excluded.equals(replies[at])",
+    find: "bytes.length === 0 ? undefined :",
+    replace: 'bytes.length === 0 ? { kind: "done", isExcluded: true } :',
     foundBy: "missing shard",
   },
   {

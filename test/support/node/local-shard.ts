@@ -33,7 +33,7 @@ import { parseMapping } from "../../../src/master/state/mappings/requested-mappi
 import type { IndexMetadata } from "../../../src/common/model/model.js";
 import { tinyBlocks } from "./tiny-blocks.js";
 import { ValueBounds } from "../../../src/node/server/sqlite/value-bounds.js";
-import type { RangesCommand } from "../../../src/node/server/points/commands.js";
+import { type RangesCommand, encodeReply } from "../../../src/node/server/points/commands.js";
 import type { ColumnName } from "../../../src/node/search/fields/rule.js";
 import type { KeyRange } from "../../../src/node/search/fields/keys.js";
 
@@ -174,6 +174,17 @@ export class LocalShard {
     for (const range of this.#parsed.rangesOf(command))
       if (await this.#bounds.excludes(range, this.#parsed, read)) return true;
     return false;
+  }
+
+  async checkRanges(command: RangesCommand): Promise<Uint8Array> {
+    const isEmpty = this.find({ match_all: {} }) === "";
+    const isExcluded = await this.excludes(command);
+    return encodeReply({
+      kind: "done",
+      digest: this.#parsed.mapping.digest,
+      isEmpty,
+      ...(isExcluded && { isExcluded }),
+    });
   }
 
   restart(): void {

@@ -34,10 +34,6 @@ export class PartCache {
     this.bytesMax = bytesMax;
   }
 
-  get bytes(): number {
-    return this.#bytes;
-  }
-
   add(entry: Entry): void {
     this.shrinkTo(this.bytesMax - entry.bytes);
     this.#entries.add(entry);

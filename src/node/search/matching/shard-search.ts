@@ -176,12 +176,12 @@ function originOf({ storeId, mapping }: SearchedShard): string | undefined {
   return storeId && storeId + mapping.digest;
 }
 
-/** The scores of named queries depend on the other documents, which can change before a fetch. */
+/** The scores and expansions of named queries depend on other documents, which can change before a fetch. */
 function mayBeBrief({ clause }: Search, request: ShardRequest, hitsCount: number): boolean {
   if (hitsCount <= (request.wholeHitsCountMax ?? Infinity)) return false;
   return (
-    request.scoresNames !== true ||
-    (namedClausesOf(clause).length === 0 && request.postFilter === undefined)
+    namedClausesOf(clause).length === 0 &&
+    !JSON.stringify(request.postFilter ?? 0).includes('"_name"')
   );
 }
 

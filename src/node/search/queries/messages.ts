@@ -245,3 +245,12 @@ export function withLimitedHits(
     `a shard has more than ${shardHitsMax} of the hits; use a lower [size], and [search_after]`,
   );
 }
+
+/** Finds the ID without parsing the request. A query can contain the same text, so it can be wrong. */
+export function searchIdIn(request: Uint8Array): number | undefined {
+  const [bytes, name] = [bufferOf(request), '"searchId":'];
+  const start = bytes.lastIndexOf(name) + name.length;
+  return start < name.length
+    ? undefined
+    : Number.parseInt(bytes.toString("latin1", start, start + 16), 10);
+}

@@ -73,11 +73,10 @@ export function sizeCacheForSearches(): void {
   cache.bytesMax = Math.max(cachedPartsBytesMax, hasSpareMemory ? bytes : 0);
 }
 
-/** Large requests need the memory more than the caches do. Returns the size of the cache. */
-export function limitCache(memory: "spare" | "scarce" | "exhausted"): number {
+/** Large requests need the memory more than the caches do. */
+export function limitCache(memory: "spare" | "scarce" | "exhausted"): void {
   hasSpareMemory = memory === "spare";
   if (!hasSpareMemory) cache.shrinkTo(cachedPartsBytesMax / (memory === "scarce" ? 1 : 8));
-  return cache.bytes;
 }
 
 function isSameRoot(one: Root, other: Root): boolean {

@@ -38,6 +38,9 @@ export type Reply =
       readonly ids?: readonly string[];
       readonly note?: string;
       readonly isExcluded?: true;
+      /** For `ranges`: the digest of the mapping, and whether the copy has no documents. */
+      readonly digest?: string;
+      readonly isEmpty?: boolean;
     }
   | { readonly kind: "rejected"; readonly type: string; readonly reason: string };
 
@@ -66,4 +69,8 @@ export function decodeCommand(
 
 export function encodeReply(reply: Reply): Uint8Array {
   return Buffer.from(JSON.stringify(reply));
+}
+
+export function decodeReply(bytes: Uint8Array): Reply {
+  return JSON.parse(bufferOf(bytes).toString()) as Reply;
 }

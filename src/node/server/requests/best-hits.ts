@@ -54,8 +54,18 @@ export class BestHits {
 
 /** @throws RestError if the hits are too large for a response */
 export function heldBytesOf(hits: readonly Hit[]): number {
-  const length = hits.reduce((sum, hit) => sum + lengthOf(hit), 0);
-  if (length <= responseBytesMax) return textBytesPerCharacter * length + itemBytes * hits.length;
+  const length = lengthOfHits(hits);
+  requireFewBytes(length);
+  return textBytesPerCharacter * length + itemBytes * hits.length;
+}
+
+export function lengthOfHits(hits: readonly Hit[]): number {
+  return hits.reduce((sum, hit) => sum + lengthOf(hit), 0);
+}
+
+/** @throws RestError */
+export function requireFewBytes(hitsLength: number): void {
+  if (hitsLength <= responseBytesMax) return;
   throw illegalArgument(`the hits have more than ${responseBytesMax} bytes; use a lower [size]`);
 }
 

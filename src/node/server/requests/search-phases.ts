@@ -6,6 +6,7 @@
  *    and is then searched again, with inner aggregations for the winners.
  * 3. The documents of the best hits are fetched. If that fails, the search runs in one phase.
  */
+import { randomInt } from "node:crypto";
 import { forEachLimited } from "../../../common/host/for-each-limited.js";
 import { RestError } from "../../../common/rest/errors.js";
 import { innerKeysIn } from "../../search/aggregations/merge.js";
@@ -18,9 +19,10 @@ import {
   searchedShardsCountMax,
   skipCheckMs,
   searchMsMax,
+  responseBytesMax,
 } from "../limits.js";
-import { encodeCommand, encodeReply } from "../points/commands.js";
-import { type FoundHit, heldBytesOf } from "./best-hits.js";
+import { encodeCommand, decodeReply } from "../points/commands.js";
+import { type FoundHit, heldBytesOf, lengthOfHits, requireFewBytes } from "./best-hits.js";
 import {
   type Found,
   type SearchDeps,
@@ -36,8 +38,6 @@ export interface PhasedSearch {
   readonly request: ShardRequest;
   readonly tree?: Tree | undefined;
 }
-
-const excluded = Buffer.from(encodeReply({ kind: "done", isExcluded: true }));
 
 /** A request with a `timeout` gets one phase, because a second one could not keep that time. */
 export async function searchInPhases(
@@ -64,9 +64,11 @@ export async function searchInPhases(
   const { hold, signal } = scope;
   const found = await searchShards(deps, shards, first, { hold, signal, innerKeysIn: choose });
   const skippedCount = all.length - shards.length;
-  // A skipped shard can have the sorted field that the others lack, or accept what they reject.
+  // A skipped shard can accept what the others reject, and give the response its empty buckets.
+  const { failures } = found;
   const isDoubtful =
-    skippedCount > 0 && found.failures.some(({ error }) => error.statusCode === 400);
+    skippedCount > 0 &&
+    (failures.length === shards.length || failures.some(({ error }) => error.statusCode === 400));
   const hits = isDoubtful
     ? undefined
     : await withDocuments(deps, shards, { request, found }, scope);
@@ -74,7 +76,10 @@ export async function searchInPhases(
   return { ...found, hits, shardsCount: all.length, skippedCount };
 }
 
-/** Keeps at least one shard, which validates the request. */
+/**
+ * Keeps one shard for each mapping, with documents if possible. A shard without matches still
+ * validates the request, and its types decide how sort values and keys are shown.
+ */
 async function withoutExcluded(
   { router }: SearchDeps,
   shards: readonly SearchedShard[],
@@ -93,8 +98,19 @@ async function withoutExcluded(
     encodeCommand({ is: "ranges", queries, nowMs }),
     skipCheckMs,
   );
-  const rest = shards.filter((_, at) => !excluded.equals(replies[at] ?? Buffer.of()));
-  return rest.length > 0 ? rest : shards.slice(-1);
+  const all = replies.map((bytes, at) => {
+    const reply = bytes.length === 0 ? undefined : decodeReply(bytes);
+    return { at, ...(reply?.kind === "done" && reply) };
+  });
+  const kept = new Set(all.filter(({ isExcluded }) => isExcluded !== true));
+  for (const alike of Map.groupBy(all, ({ digest }) => digest).values()) {
+    const filled = alike.filter(({ isEmpty }) => isEmpty !== true);
+    const fitting = filled.length > 0 ? filled : alike;
+    if (!fitting.some((one) => kept.has(one)))
+      kept.add(assertDefined(fitting.at(-1), "a group is not empty"));
+  }
+  const positions = new Set([...kept].map(({ at }) => at));
+  return shards.filter((_, at) => positions.has(at));
 }
 
 /** Returns undefined if a document is gone, or if its shard has failed, moved or restarted. */
@@ -106,9 +122,15 @@ async function withDocuments(
 ): Promise<readonly FoundHit[] | undefined> {
   const brief = found.hits.filter(({ origin }) => origin !== undefined);
   if (brief.length === 0) return found.hits;
-  const common = encodeRequest({ ...request, aggregations: undefined, acceptsPieces: true });
+  const common = encodeRequest({
+    ...request,
+    aggregations: undefined,
+    acceptsPieces: true,
+    searchId: randomInt(2 ** 47),
+  });
   const whole = new Map<FoundHit, FoundHit>();
   let isComplete = true;
+  let length = lengthOfHits(found.hits);
   await forEachLimited(
     partsOf(brief),
     common.length > largeTextLength ? 1 : searchedShardsCountMax,
@@ -131,6 +153,11 @@ async function withDocuments(
         isComplete = false;
         return;
       }
+      length += lengthOfHits(result.hits);
+      // The parts that still run must not keep documents whose memory is no longer counted.
+      if (length > responseBytesMax) isComplete = false;
+      if (!isComplete) whole.clear();
+      requireFewBytes(length);
       hold(heldBytesOf(result.hits));
       for (const [at, hit] of part.entries()) {
         whole.set(hit, {
@@ -144,9 +171,7 @@ async function withDocuments(
     },
   );
   if (whole.size < brief.length) return undefined;
-  const hits = found.hits.map((hit) => whole.get(hit) ?? hit);
-  heldBytesOf(hits);
-  return hits;
+  return found.hits.map((hit) => whole.get(hit) ?? hit);
 }
 
 type Part = [FoundHit, ...FoundHit[]];

@@ -6,10 +6,15 @@ import type { IndexView } from "../../library/routing/cluster-view.js";
 import type { SearchFlags } from "../../library/routing/router.js";
 import type { RequestLimits } from "../../library/routing/shard-calls.js";
 import { illegalArgument, RestError } from "../../../common/rest/errors.js";
-import { textOf } from "../../search/blocks/body.js";
 import { decodeResult, type ShardResult } from "../../search/queries/messages.js";
 import { largeTextLength, pendingPauseMs, searchMsMax, searchWaitMs } from "../limits.js";
-import { type Command, encodeCommand, missingPointType, type Reply } from "../points/commands.js";
+import {
+  type Command,
+  encodeCommand,
+  missingPointType,
+  type Reply,
+  decodeReply,
+} from "../points/commands.js";
 import { errorOfFailure } from "./errors.js";
 import type { Hold } from "./memory-budget.js";
 import { largeTurn } from "./sliced.js";
@@ -89,7 +94,7 @@ export async function sendCommand(
     command.is === "open" ? { is_linearizable: true } : { skips_queue: command.is !== "readNote" };
   const response = await router.searchShard(name, encodeCommand(command, payload), flags);
   if (response.result !== "found") return errorOfFailure(response, index);
-  const reply = JSON.parse(textOf(response.bytes)) as Reply;
+  const reply = decodeReply(response.bytes);
   return reply.kind === "done" ? reply : errorOf(reply);
 }
 

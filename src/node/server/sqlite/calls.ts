@@ -13,6 +13,8 @@ export interface Call {
   readonly name: Name;
   readonly path: string;
   readonly rest: readonly unknown[];
+  /** The calls of one search wait for each other instead of taking the reserved thread. */
+  readonly searchId?: number | undefined;
 }
 
 export interface SentCall extends Call {

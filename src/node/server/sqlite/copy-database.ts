@@ -28,6 +28,7 @@ import type { ThreadPool } from "./thread-pool.js";
 import type { WalBudget, WalOwner } from "./wal-budget.js";
 import { ValueBounds } from "./value-bounds.js";
 import type { RequiredRange } from "../../search/matching/required-ranges.js";
+import { searchIdIn } from "../../search/queries/messages.js";
 
 export interface StoreTimes {
   /** Includes the time that a search waits for a thread. */
@@ -324,7 +325,7 @@ export class CopyDatabase implements WalOwner {
     if (this.#closing.signal.aborted) throw new Error(`cannot use ${this.path}: it is closed`);
     if (this.#damage !== undefined) throw this.#damage;
     this.#isIdle = false;
-    const call = pool.call({ name, path: this.path, rest });
+    const call = pool.call({ name, path: this.path, rest, searchId: searchIdOf(name, rest) });
     this.#calls.add(call);
     const reply = await call;
     this.#calls.delete(call);
@@ -370,4 +371,10 @@ export class CopyDatabase implements WalOwner {
       () => {},
     );
   }
+}
+
+/** A search reads the bounds of all its shards at once, so these calls count as one search. */
+function searchIdOf(name: Name, [query]: readonly unknown[]): number | undefined {
+  if (name === "bounds") return -1;
+  return name === "search" ? searchIdIn(query as Uint8Array) : undefined;
 }

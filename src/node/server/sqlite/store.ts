@@ -170,12 +170,17 @@ export class SqliteStore implements ShardStore {
 
   async #checkRanges(command: RangesCommand, index: IndexIdentity): Promise<Uint8Array> {
     const rules = await this.#deps.rulesOf(index);
-    const hasColumns = this.format > 1 && rules.rules.format > 1;
-    for (const range of hasColumns ? rules.rangesOf(command) : []) {
+    if (this.format === 1 || rules.rules.format === 1) return encodeReply({ kind: "done" });
+    const facts = {
+      kind: "done",
+      digest: rules.mapping.digest,
+      isEmpty: this.sizes.documentsCount === 0,
+    } as const;
+    for (const range of rules.rangesOf(command)) {
       if (await this.#database.excludes(range, rules))
-        return encodeReply({ kind: "done", isExcluded: true });
+        return encodeReply({ ...facts, isExcluded: true });
     }
-    return encodeReply({ kind: "done" });
+    return encodeReply(facts);
   }
 
   async #convert(): Promise<void> {

@@ -169,13 +169,15 @@ export class ThreadPool {
     return this.#threads.filter((thread) => thread !== this.#reserved);
   }
 
-  #mayUseReserve({ path, wasInterrupted = false }: Job): boolean {
+  #mayUseReserve(job: Job): boolean {
+    const { path, wasInterrupted = false } = job;
     if (this.#options.hasReserve !== true || wasInterrupted) return false;
     if (this.#reserved?.isStalled === true) return false;
     // A copy stays in the thread that has indexed its recent rows, until the long calls have ended.
     const isThere = this.#reserved !== undefined && this.#assigned.get(path) === this.#reserved;
-    if (isThere && performance.now() < this.#longCallMs + reservedStayMs) return true;
-    return this.#usual.every((thread) => thread.isTakenFrom(path));
+    const mayStay = isThere && this.#reserved?.hasSiblingOf(job) === false;
+    if (mayStay && performance.now() < this.#longCallMs + reservedStayMs) return true;
+    return this.#usual.every((thread) => thread.isTakenFrom(job));
   }
 
   /** The long calls get the new thread, because its start and its empty caches delay each call. */
@@ -193,7 +195,7 @@ export class ThreadPool {
       if (thread.isStalled || !thread.isSlow || !thread.hasWaitingWork) continue;
       const isReserved = thread === this.#reserved;
       if (isReserved && thread.runningMs > reservedCallMsMax) {
-        if (thread.someWaiting(({ path }) => thread.isTakenFrom(path))) thread.interrupt();
+        if (thread.someWaiting((job) => thread.isTakenFrom(job))) thread.interrupt();
       }
       const mayMove = (job: Job): boolean =>
         this.#mayUseReserve(job) ? !isReserved : this.#usual.some(({ isSlow }) => !isSlow);

@@ -37,6 +37,10 @@ export interface ThreadDeps {
   readonly youngMib: number;
 }
 
+function areSiblings({ searchId, path }: Job, other: Job | undefined): boolean {
+  return searchId !== undefined && searchId === other?.searchId && path !== other.path;
+}
+
 export class Thread {
   /** True if a call has made no progress between the last two checks. */
   isStalled = false;
@@ -80,8 +84,15 @@ export class Thread {
     return this.#sent.slice(1).some(passes) || this.#waiting.some(passes);
   }
 
-  /** True if another copy runs a long call, which is much longer than those of this database. */
-  isTakenFrom(path: string): boolean {
+  /** True if the thread has a call for another shard of the same search. */
+  hasSiblingOf(job: Job): boolean {
+    return [...this.#sent, ...this.#waiting].some((other) => areSiblings(job, other));
+  }
+
+  /** True if another search and copy run a long call, which is much longer than those of this copy. */
+  isTakenFrom(job: Job): boolean {
+    if (areSiblings(job, this.#sent[0])) return false;
+    const { path } = job;
     const { usage } = this.#deps;
     const running = this.#sent[0]?.path ?? path;
     const expectedMs = Math.max(this.runningMs, usage.lastCallMs(running));

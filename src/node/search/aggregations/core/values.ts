@@ -33,6 +33,16 @@ export function valuesOfColumn(column: Column, slotsCount: number, isNanos: bool
   let read: Values["keyAt"] | undefined;
   let readNumber: Values["numberAt"] | undefined;
   const keyAt: Values["keyAt"] = (ordinal) => adjusted((read ??= keyReaderOf(column))(ordinal));
+  const numberReader = (): Values["numberAt"] => {
+    if (head.keys.kind === "numbers" && !isNanos) return keys.numberReader();
+    const numbers = cached("numbers", () => {
+      const uncachedKeyAt = keys.reader("uncached");
+      return new Float64Array(head.keys.count).map((_, at) =>
+        Number(numberOfKey(adjusted(uncachedKeyAt(at)))),
+      );
+    });
+    return (ordinal) => numbers[ordinal] ?? 0;
+  };
   return {
     slotsCount,
     keysCount: head.keys.count,
@@ -40,9 +50,7 @@ export function valuesOfColumn(column: Column, slotsCount: number, isNanos: bool
     ordinals: column.ordinals(),
     starts: slots && cached("starts", () => startsOf(slots, slotsCount)),
     keyAt,
-    numberAt: isNanos
-      ? (ordinal) => Number(numberOfKey(keyAt(ordinal)))
-      : (ordinal) => (readNumber ??= keys.numberReader())(ordinal),
+    numberAt: (ordinal) => (readNumber ??= numberReader())(ordinal),
     hashes: () =>
       cached("hashes", () => {
         const hashes = new Float64Array(head.keys.count);

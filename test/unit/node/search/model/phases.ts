@@ -3,21 +3,16 @@
  * plain scan of the lines that each shard had when it was last skipped or searched.
  */
 import { ok } from "node:assert";
-import { nodeClock } from "../../../../../src/node/library/async.js";
 import type { Router } from "../../../../../src/node/library/routing/router.js";
 import { decodeRequest, encodeResult } from "../../../../../src/node/search/queries/messages.js";
-import { piecesOf } from "../../../../../src/node/server/http/responses.js";
-import type { RouteDeps, RouteRequest } from "../../../../../src/node/server/http/route.js";
-import { searchRoute } from "../../../../../src/node/server/http/search-route.js";
 import {
   decodeCommand,
-  encodeReply,
   type RangesCommand,
 } from "../../../../../src/node/server/points/commands.js";
-import { noFilter } from "../../../../../src/common/rest/index-expressions.js";
 import { isMatch } from "../../../../sim/replication/queries/plain-search.js";
 import { type Dice, diceOf } from "../../../../support/node/dice.js";
 import { ChangingShard, type Line, words } from "./changing-shard.js";
+import { respondThrough } from "../routed-search.js";
 
 const shardsCount = 4;
 const searchesCount = 150;
@@ -31,7 +26,7 @@ export async function checkPhases(seed: number): Promise<number> {
     for (let count = 0; count < searchesCount; count++) {
       const seen: Line[][] = [];
       const { body, responseFor } = randomSearch(dice);
-      const found = await respond(body, routerOf(shards, seen, dice));
+      const found = await respondThrough(routerOf(shards, seen, dice), shardsCount, body);
       const expected = responseFor(seen.flat());
       ok(isMatch(found, expected), JSON.stringify({ body, found, expected }));
       skippedCount += found._shards.skipped;
@@ -61,9 +56,8 @@ function routerOf(shards: readonly ChangingShard[], seen: Line[][], dice: Dice):
       const replies = names.map(({ indexName }) =>
         inTurn(indexName, async (shard) => {
           if (dice.below(4) === 0) await shard.change(() => shard.primary.excludes(command));
-          const isExcluded = await shard.primary.excludes(command);
           seen[Number(indexName)] = shard.lines;
-          return encodeReply({ kind: "done", ...(isExcluded && { isExcluded }) });
+          return shard.primary.checkRanges(command);
         }),
       );
       return Promise.all(replies);
@@ -75,27 +69,6 @@ function routerOf(shards: readonly ChangingShard[], seen: Line[][], dice: Dice):
         return { result: "found", bytes: encodeResult(shard.primary.search(request)) } as const;
       }),
   };
-}
-
-async function respond(
-  body: object,
-  router: Partial<Router>,
-): Promise<{ _shards: { skipped: number } }> {
-  const indices = Array.from({ length: shardsCount }, (_, at) => ({
-    index: { name: String(at), shardsCount: 1, format: 2, settings: { custom: {} } },
-    filter: noFilter,
-  }));
-  const names = { forSearch: () => Promise.resolve(indices) };
-  const deps: unknown = { router, names, clock: nodeClock, view: { settings: {} } };
-  const request: Partial<RouteRequest> = {
-    index: "*",
-    query: {},
-    body: Buffer.from(JSON.stringify(body)),
-    hold: () => undefined,
-    tookMs: () => 0,
-  };
-  const response = await searchRoute.respond(request as RouteRequest, deps as RouteDeps);
-  return JSON.parse([...piecesOf(response)].join("")) as { _shards: { skipped: number } };
 }
 
 function randomSearch({ below, pick }: Dice): {
