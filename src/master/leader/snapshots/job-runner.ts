@@ -5,7 +5,10 @@ import { BackgroundTask } from "./background-task.js";
 import type { Context } from "./context.js";
 import type { Problem } from "./leader-snapshots.js";
 import { ManifestWriter, type RunParts } from "./manifest-writer.js";
+import type { Recorder } from "./records/recorder.js";
 import { SnapshotRun } from "./snapshot-run.js";
+
+type Records = Pick<Recorder, "isRecording" | "catchUp">;
 
 interface Running {
   readonly run: SnapshotRun;
@@ -18,14 +21,14 @@ const outcomes = { SUCCESS: "success", PARTIAL: "partial", FAILED: "failed" } as
 export class JobRunner {
   readonly #context: Context;
   readonly #parts: RunParts;
-  readonly #isRecording: () => boolean;
+  readonly #recorder: Records;
   readonly #proposing: BackgroundTask;
   #running: Running | undefined;
 
-  constructor(parts: RunParts, isRecording: () => boolean) {
+  constructor(parts: RunParts, recorder: Records) {
     this.#context = parts.context;
     this.#parts = parts;
-    this.#isRecording = isRecording;
+    this.#recorder = recorder;
     this.#proposing = new BackgroundTask(
       parts.context,
       `start a snapshot in ${parts.link.spec.name}`,
@@ -68,7 +71,7 @@ export class JobRunner {
     }
     const { chains, catalog } = this.#parts;
     const { tips } = catalog;
-    const mayBeFirst = this.#isRecording() && job.isArchive !== true;
+    const mayBeFirst = this.#recorder.isRecording && job.isArchive !== true;
     const uuids = mayBeFirst ? job.indices.map(({ uuid }) => uuid) : [];
     const firstUuids = new Set(uuids.filter((uuid) => !tips.has(uuid)));
     const run = new SnapshotRun(context, job, chains, { tips, firstUuids });
@@ -93,10 +96,13 @@ export class JobRunner {
 
   async #write({ run: { job }, writer }: Running): Promise<void> {
     const summary = await writer.write(
-      () => (this.#isRecording() ? { hasRecords: true } : {}),
+      () => (this.#recorder.isRecording ? { hasRecords: true } : {}),
       () => this.#context.state.snapshotJobs.get(job.id)?.stage === "running",
     );
-    if (summary !== undefined) await this.#finish(job, outcomes[summary.result], summary.reason);
+    if (summary === undefined) return;
+    // Otherwise, the latest record could be older than a snapshot that the user knows to be done.
+    if (this.#recorder.isRecording) await this.#recorder.catchUp();
+    await this.#finish(job, outcomes[summary.result], summary.reason);
   }
 
   async #finish(job: SnapshotCreation, outcome: SnapshotOutcome, detail: string): Promise<void> {

@@ -54,7 +54,7 @@ export class RepositoryManager {
     const parts = { context, link: this.link, catalog: this.catalog, chains: this.chains };
     this.#anchors = new Anchors(parts);
     this.recorder = new Recorder(parts, this.#anchors);
-    this.jobs = new JobRunner(parts, () => this.recorder.isRecording);
+    this.jobs = new JobRunner(parts, this.recorder);
     this.#ids = new IdKeeper(context, this.name);
     this.#damage = new RestoreDamage(parts);
     this.#sweeper = new Sweeper(parts, () => this.#anchors.runs.length > 0);

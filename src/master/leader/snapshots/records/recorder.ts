@@ -47,6 +47,7 @@ export class Recorder {
   #earlierGaps: RecordProgress["earlierGaps"] = [];
   #isListed = false;
   #flushesCount = 0;
+  #waitsCount = 0;
   #stepsCount = 0;
   /** The indices whose aliases have changed since the last upload, by UUID. */
   readonly #withNewAliases = new Map<string, IndexRef>();
@@ -132,11 +133,21 @@ export class Recorder {
         this.#ending.delete(writer);
     }
     for (const writer of [...this.#writers.values(), ...this.#ending])
-      writer.step(this.#flushesCount > 0);
+      writer.step(this.#waitsCount > 0);
   }
 
   /** Returns false if the repository may lack a change from before this call. */
   async flush(): Promise<boolean> {
+    this.#flushesCount += 1;
+    try {
+      return await this.catchUp();
+    } finally {
+      this.#flushesCount -= 1;
+    }
+  }
+
+  /** Like `flush`, but each upload still waits for the documents. */
+  async catchUp(): Promise<boolean> {
     const { context } = this.#parts;
     const [startMs, stepsCount] = [context.monotonicMs(), this.#stepsCount];
     const behind = (): JournalWriter[] =>
@@ -147,13 +158,13 @@ export class Recorder {
       this.#stepsCount > stepsCount &&
       (behind().some(({ task }) => task.problem) ||
         (behind().length === 0 && !this.#anchors.awaitsNewIndex));
-    this.#flushesCount += 1;
+    this.#waitsCount += 1;
     context.wake();
     try {
       await context.until(isDone, limits.flushWaitMs);
       return behind().length === 0;
     } finally {
-      this.#flushesCount -= 1;
+      this.#waitsCount -= 1;
     }
   }
 

@@ -112,6 +112,23 @@ it("uploads only the change, and at most once in each interval after a burst", a
   expect(restorableMs()).toBeGreaterThan(site.cluster.clock.wallMs() - 63_000);
 });
 
+it.each(["scheduled", "manual"])("ends a %s snapshot after the earlier records", async (kind) => {
+  await site.createIndex("films");
+  await site.protect();
+  // After this burst, the next change waits for a whole interval.
+  for (let second = 0; second < 20; second += 1) {
+    await addField("books", `field${second}`);
+    await site.wait(1000);
+  }
+  await site.cluster.propose({ kind: "index.delete", name: "films" });
+  await (kind === "manual" ? site.begin("one") : site.run(site.leader.runPolicy(yearly.name)));
+  await site.idle();
+  site.fails = ({ action }) => action === "write";
+  site.changeLeader();
+  await site.wait(1000);
+  expect((await site.restore("latest")).counts).toEqual({ books: 1 });
+});
+
 it("keeps records and chains from a cleanup, and frees them with their snapshot", async () => {
   const first = await site.protect();
   await site.createIndex("films");
