@@ -44,11 +44,7 @@ const segmentSlotsMax = 16;
 /** The sources have more unmapped paths, so some of their columns are derived. */
 const outsidePathsMax = 4;
 
-export function jsonSourceOf({
-  id,
-  source,
-  sequence,
-}: Hit): Source & {
+export function jsonSourceOf({ id, source, sequence }: Hit): Source & {
   readonly title: string;
   readonly sequence: number;
   readonly tokens: readonly string[];

@@ -25,7 +25,7 @@ export class DailyIndices {
   }
 
   /** Returns the seconds until the first lines of a day are stored, with all later work. */
-  async load(day: number, countMax = Infinity): Promise<Values> {
+  async load(day: number, countMax: number = Infinity): Promise<Values> {
     const startOf = (at: number): number => Math.ceil((at * this.#week.linesCount) / daysCount);
     const end = Math.min(startOf(day + 1), startOf(day) + countMax);
     const bodies = this.#week.bodiesOf(startOf(day), end, bulkCount);

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { closeSync, openSync, readdirSync, readlinkSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import type { SqliteEngine } from "../../../../src/node/server/sqlite/engine.js";
 import { batchesName } from "../../../../src/node/server/database/notes.js";
@@ -13,6 +13,7 @@ import { databaseNameOf } from "../../../../src/node/server/database/files.js";
 import { testEngine, TestShard } from "../../../support/node/test-shard.js";
 import { tinyBlocks } from "../../../support/node/tiny-blocks.js";
 import { scratchDirectory } from "../../../support/storage/scratch.js";
+import { Thread } from "../../../../src/node/server/sqlite/thread.js";
 
 const patience = { timeout: 120_000 };
 
@@ -116,6 +117,28 @@ describe.each([1, 2])("in format %i", (format) => {
   );
 });
 
+/** No pattern has a letter, so each reads all words. No two are equal. */
+function slowQueryOf(number: number, length: number): object {
+  const should = Array.from({ length }, (_, n) => ({ wildcard: { text: `*${number}*-${n}*` } }));
+  return { bool: { should } };
+}
+
+it("the shards of one slow search do not take the reserved thread", patience, async () => {
+  const engine = engineWith({ searchMsMax: 100_000 });
+  const text = Array.from({ length: 30_000 }, () => randomBytes(12).toString("hex")).join(" ");
+  const shards = await Promise.all(Array.from({ length: 5 }, () => TestShard.open(engine)));
+  for (const shard of shards) await shard.put({ a: { text } });
+  const add = vi.spyOn(Thread.prototype, "add");
+  onTestFinished(() => {
+    add.mockRestore();
+  });
+  await Promise.all(
+    shards.map((shard) => shard.search({ query: slowQueryOf(0, 100), searchId: 7 })),
+  );
+  const threads = add.mock.contexts.filter((_, at) => add.mock.calls[at]?.[0].name === "search");
+  expect(new Set(threads).size).toBe(2);
+});
+
 it.each([1, 4])("slow searches in %i copies do not delay another copy", patience, async (count) => {
   const engine = engineWith({ searchMsMax: 100_000 });
   const quiet = await TestShard.open(engine);
@@ -126,12 +149,8 @@ it.each([1, 4])("slow searches in %i copies do not delay another copy", patience
   await quiet.find({ match_all: {} });
   const searchIds = [1, 2, 3, 4].map((id) => 10 * count + id);
   const searches = searchIds.map((searchId, at) => {
-    // Each pattern reads all words, and no two are equal.
-    const should = Array.from({ length: 1000 }, (_, n) => ({
-      wildcard: { text: `*${at}*x${n}*` },
-    }));
     return (slow[at % count] ?? expect.unreachable()).search({
-      query: { bool: { should } },
+      query: slowQueryOf(at, 1000),
       searchId,
     });
   });
