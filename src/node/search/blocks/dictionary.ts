@@ -16,6 +16,8 @@ export interface DictionaryHead {
   readonly alphabet?: Key | undefined;
   /** A list with the `letterBitOf` of all bytes in each group. Only for large dictionaries. */
   readonly letters?: Span | undefined;
+  /** A Bloom filter of all keys. Only for large dictionaries. */
+  readonly filter?: Span | undefined;
 }
 
 export interface DictionaryEntry {
@@ -69,6 +71,9 @@ export abstract class Dictionary {
    */
   abstract scan(start: number, end: number, visit: KeyVisitor, letters?: number): void;
 
+  /** False only if the key is absent. Reads no keys. */
+  abstract mayHave(key: Key): boolean;
+
   /** The key is within the bounds of the head. */
   protected abstract countBeforeInner(key: Key): number;
 
@@ -93,7 +98,7 @@ export abstract class Dictionary {
   find(key: Key): DictionaryEntry | undefined {
     const found = (this.#found ??= new Map<Key, DictionaryEntry | undefined>());
     if (found.has(key)) return found.get(key);
-    const ordinal = this.ordinalOf(key);
+    const ordinal = this.mayHave(key) ? this.ordinalOf(key) : undefined;
     const entry = ordinal === undefined ? undefined : this.entryAt(ordinal);
     if (found.size < foundKeysCountMax) found.set(key, entry);
     return entry;

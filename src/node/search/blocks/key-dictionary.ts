@@ -4,6 +4,7 @@
  * so that a scan reads only keys, and each group begins with the end of its payloads.
  */
 import { type Key, numberOfKey } from "../fields/keys.js";
+import { bloomFilterOf, hashOfKey, passes } from "./bloom-filter.js";
 import { ByteReader, type SegmentWriter, type Span, startAt } from "./bytes.js";
 import {
   boundsOf,
@@ -18,12 +19,17 @@ import { KeyScanner } from "./key-scanner.js";
 import { letterBitOf } from "../patterns/letters.js";
 
 const groupLength = 64;
+const filterBytesPerKey = 1.25;
 
-/** @param writeEntry Writes the payload of a key, and returns its number. */
+/**
+ * @param writeEntry Writes the payload of a key, and returns its number.
+ * @param hasFilter True if searches often ask for keys that only other segments have.
+ */
 export function writeDictionary(
   writer: SegmentWriter,
   keys: readonly Key[],
   writeEntry: (ordinal: number) => number,
+  hasFilter = false,
 ): DictionaryHead {
   const isOld = writer.format === 2;
   const alphabet = isOld ? undefined : alphabetOf(keys);
@@ -62,8 +68,12 @@ export function writeDictionary(
   const writeLetters = (): void => {
     writer.list(waiting.map(([group]) => lettersOf(group.keys)));
   };
+  const writeFilter = (): void => {
+    writer.bytes(bloomFilterOf(Uint32Array.from(keys, hashOfKey), filterBytesPerKey));
+  };
   const letters = waiting.length > 1 ? writer.spanOf(writeLetters) : undefined;
-  return { ...boundsOf(keys), index: span, kind: "keys", alphabet, letters };
+  const filter = waiting.length > 1 && hasFilter ? writer.spanOf(writeFilter) : undefined;
+  return { ...boundsOf(keys), index: span, kind: "keys", alphabet, letters, filter };
 }
 
 function lettersOf(keys: readonly Key[]): number {
@@ -79,6 +89,17 @@ export class KeyDictionary extends Dictionary {
   constructor(bytes: SegmentBytes, head: DictionaryHead) {
     super(head);
     this.#bytes = bytes;
+  }
+
+  mayHave(key: Key): boolean {
+    const { filter, min, max } = this.head;
+    if (key < min || key > max) return false;
+    if (filter === undefined) return true;
+    const copy = ({ buffer }: ByteReader): Uint8Array => new Uint8Array(buffer);
+    return passes(
+      this.#bytes.decoded(filter, copy, ({ length }) => length),
+      hashOfKey(key),
+    );
   }
 
   keyAt(ordinal: number): Key {

@@ -1,7 +1,7 @@
 /** Reads the documents and markers of a view: by ID, in the order of IDs, or in the stored order. */
 import { afterAllKeys, type Key, keyAfter, keyOfText } from "../fields/keys.js";
 import { firstNotBefore } from "./bytes.js";
-import { hashOfId, passes } from "./id-filter.js";
+import { hashOfKey, passes } from "./bloom-filter.js";
 import type { MarkedSegment } from "./marked-segment.js";
 import type { NumberedDocument } from "./page.js";
 import type { ShardView } from "./shard-view.js";
@@ -23,7 +23,7 @@ export function placesOf(view: ShardView, ids: readonly string[]): (Place | unde
     const number = numbers.get(key);
     return number === undefined || view.recent.removed.has(number) ? undefined : number;
   });
-  const hashes = keys.map(hashOfId);
+  const hashes = keys.map(hashOfKey);
   const lowest = keys.reduce((min, key) => (key < min ? key : min), afterAllKeys);
   const highest = keys.reduce((max, key) => (key > max ? key : max), "");
   for (const part of view.sealed) {

@@ -109,6 +109,10 @@ export class NumberDictionary extends Dictionary {
     return keyOfNumber(numberIn(this.#view, ordinal));
   }
 
+  mayHave(): boolean {
+    return true;
+  }
+
   entryAt(): DictionaryEntry {
     return noEntry;
   }

@@ -11,7 +11,7 @@ import { type Span, SegmentWriter, type SegmentFormat, ByteWriter } from "./byte
 import { type Cost, NumberList } from "./collections.js";
 import { type DictionaryHead } from "./dictionary.js";
 import { FieldsBuilder, type FieldsHead } from "./fields-builder.js";
-import { hashOfId, idFilterOf } from "./id-filter.js";
+import { hashOfKey, bloomFilterOf } from "./bloom-filter.js";
 import { bytesOf, encodePage, type NumberedDocument, type Page } from "./page.js";
 import { type ColumnHead, ValueColumnBuilder } from "./value-column.js";
 import { writeDictionary } from "./key-dictionary.js";
@@ -145,7 +145,7 @@ class SegmentBuilder {
         writeDictionary(writer, numbers, () => 0),
       ids: assertDefined(this.#ids.write(writer, slotsCount, "slots"), "a segment is not empty"),
       idFilter: writer.spanOf(() => {
-        writer.bytes(idFilterOf(this.#idHashes.values));
+        writer.bytes(bloomFilterOf(this.#idHashes.values));
       }),
       sequences: assertDefined(
         this.#sequences.write(writer, slotsCount, "numbers"),
@@ -175,7 +175,7 @@ class SegmentBuilder {
     this.#numbers.push(number);
     this.#cost.bytes += 2 * (body?.length ?? 0);
     this.#ids.add(slot, key);
-    this.#idHashes.push(hashOfId(key));
+    this.#idHashes.push(hashOfKey(key));
     this.#sequences.add(slot, keyOfNumber(sequence));
     if (body === undefined) this.#markers.add(slot, keyOfNumber(sequence));
     else this.#addBody(slot, body);

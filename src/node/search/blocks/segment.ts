@@ -20,7 +20,7 @@ export interface PlacedPage {
   readonly firstSlot: number;
 }
 
-const batchBytesTarget = 2 ** 17;
+const batchBytesTarget = 2 ** 18;
 const recentReadsCount = 2000;
 /** Counts the pages that this thread has read for hits. No page is recent at the start. */
 let readsCount = recentReadsCount;

@@ -119,10 +119,11 @@ export class ValueColumnBuilder {
     if (numbers !== undefined) return numbers;
     const writeSlots =
       isNew && use === "counts" ? this.#slotsWriter(writer, entries, slotsCount) : undefined;
-    return writeDictionary(writer, keys, (ordinal) => {
+    const writeEntry = (ordinal: number): number => {
       writeSlots?.(ordinal);
       return entries[ordinal] ?? 0;
-    });
+    };
+    return writeDictionary(writer, keys, writeEntry, use === "counts");
   }
 
   /** The values must be ordinals. Each slot has two bytes, the lower one first. */

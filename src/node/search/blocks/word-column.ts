@@ -105,7 +105,7 @@ export class WordColumnBuilder {
     const { keys, ordinals } = this.#codes.sorted(keyOfText);
     const writeList = listWriter(writer, this.#occurrences(ordinals), slots.length);
     return {
-      keys: writeDictionary(writer, keys, writeList),
+      keys: writeDictionary(writer, keys, writeList, true),
       documentsCount: lengths.reduce((count, code) => count + Number(code > 0), 0),
       keysCount: this.#words.length,
       ...writeLists(writer, slots.length === slotsCount ? undefined : slots, lengths),
@@ -260,10 +260,12 @@ interface Shortest {
   readonly length: number;
 }
 
+const countsByCode = new Uint32Array(lengthsOfCodes.length);
+
 export function shortestLengthsOf(column: Column, entry: DictionaryEntry): readonly Shortest[] {
   const load = (): Shortest[] => {
     const [{ slots, ends }, codes] = [wordListOf(column, entry), lengthCodesOf(column)];
-    const counts = new Uint32Array(lengthsOfCodes.length);
+    const counts = countsByCode.fill(0);
     for (let at = 0, start = 0; at < slots.length; start = ends[at++] ?? 0) {
       const code = codes[slots[at] ?? 0] ?? 0;
       counts[code] = Math.max(counts[code] ?? 0, (ends[at] ?? 0) - start);

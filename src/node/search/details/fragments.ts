@@ -1,4 +1,5 @@
 /** Divides a text into the fragments around its marks. */
+import { firstNotBefore } from "../blocks/bytes.js";
 import type { HighlightedField } from "./highlight-options.js";
 import type { Mark, Span } from "./marks.js";
 
@@ -13,21 +14,27 @@ const wordOrGap =
 
 /** The ends of the matches of an expression, and both ends of the text. */
 class Boundaries {
-  readonly #flags: Uint8Array;
+  readonly #offsets = [0];
 
   constructor(text: string, expression: RegExp) {
-    this.#flags = new Uint8Array(text.length);
     // No match is empty. Unlike `matchAll`, this creates no object for each one.
-    for (expression.lastIndex = 0; expression.test(text);) this.#flags[expression.lastIndex] = 1;
+    for (expression.lastIndex = 0; expression.test(text) && expression.lastIndex < text.length;)
+      this.#offsets.push(expression.lastIndex);
+    this.#offsets.push(text.length);
   }
 
+  /** Never returns the end of the text. */
   atOrBefore(offset: number): number {
-    return offset <= 0 ? 0 : Math.max(0, this.#flags.lastIndexOf(1, offset));
+    return this.#offsets[this.#positionAfter(offset) - 1] ?? 0;
   }
 
   after(offset: number): number {
-    const found = this.#flags.indexOf(1, offset + 1);
-    return found < 0 ? this.#flags.length : found;
+    return this.#offsets[Math.max(1, this.#positionAfter(offset))] ?? 0;
+  }
+
+  #positionAfter(offset: number): number {
+    const offsets = this.#offsets;
+    return firstNotBefore(offsets.length - 1, (at) => (offsets[at] ?? 0) <= offset);
   }
 }
 

@@ -2,7 +2,7 @@
 import { type TypedList, allSlots, bufferOf } from "../blocks/bytes.js";
 import { byteLengthOf, type Column } from "../blocks/value-column.js";
 import { uncachedSlotsOf } from "../blocks/word-column.js";
-import type { KeyRange } from "../fields/keys.js";
+import { keyAfter, type KeyRange } from "../fields/keys.js";
 import type { PatternLeaf } from "../queries/leaves.js";
 import { everything, type Filter, type Part } from "./plan.js";
 import { scratch } from "./scratch.js";
@@ -122,6 +122,7 @@ function fewWordsFilter(column: Column, all: readonly Ordinals[]): Filter {
 function ordinalsOf(part: Part, column: Column, wanted: WantedKeys): Ordinals[] {
   if (!("accepts" in wanted)) {
     return wanted
+      .filter(({ from, to }) => to !== keyAfter(from) || column.keys.mayHave(from))
       .map((range) => column.keys.ordinalsOf(range))
       .filter(([start, end]) => start < end);
   }

@@ -21,7 +21,10 @@ export function leafPlanOf(leaf: FieldLeaf, parts: readonly Part[], boost: numbe
   // In a phrase, OpenSearch adds up the weights of all keys.
   const weighted = groups.length === 1 ? groups : groups.flat().map((key) => [key]);
   const statistics = statisticsOf(boost === 0 ? [] : parts, leaf.column, weighted, leaf.peers);
-  return scoredPlan(leaf, statistics, boost);
+  const plan = scoredPlan(leaf, statistics, boost);
+  // Each key that some document has adds to the weight.
+  const isAbsent = boost > 0 && statistics.weight === 0;
+  return isAbsent ? { score: plan.score, matcherFor: () => undefined } : plan;
 }
 
 function scoredPlan(leaf: WordsLeaf | KeywordLeaf, statistics: Statistics, boost: number): Plan {

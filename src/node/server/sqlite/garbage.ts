@@ -8,6 +8,7 @@ import { runInNewContext } from "node:vm";
 import {
   plannedMemoryBytes,
   relaxedResidentBytesMax,
+  spareResidentBytesMax,
   threadFreePagesBytesMax,
   threadGarbageBytesMax,
   urgentResidentBytesMin,
@@ -46,16 +47,17 @@ export function readResidentBytes(): number {
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
 export function limitMainGarbage(residentBytes: number = readResidentBytes()): void {
   if (residentBytes > garbageShare * urgentResidentBytesMin) limitGarbage();
-  else if (residentBytes > garbageShare * relaxedResidentBytesMax) limitGarbageIncrementally();
+  else if (residentBytes > garbageShare * relaxedResidentBytesMax)
+    limitGarbageIncrementally(residentBytes > garbageShare * spareResidentBytesMax);
   else measure();
 }
 
-function limitGarbageIncrementally(): void {
+function limitGarbageIncrementally(isScarce: boolean): void {
   const { usedBytes, heapBytes } = measure();
   const hasFreePages = peakHeapBytes - heapBytes > garbageShare * threadFreePagesBytesMax;
   if (!hasFreePages && usedBytes - liveBytes <= garbageShare * threadGarbageBytesMax) return;
-  // A collection that starts in this mode returns the free pages to the system.
-  setFlagsFromString("--memory-saver-mode");
+  // A collection that starts in this mode returns the free pages, but discards compiled code.
+  if (hasFreePages || isScarce) setFlagsFromString("--memory-saver-mode");
   // No function starts an incremental collection. This buffer is never written, so it gets no pages.
   Buffer.allocUnsafeSlow(triggerBytes).buffer.transfer(0);
   setFlagsFromString("--no-memory-saver-mode");

@@ -38,8 +38,10 @@ export class ThreadPool {
   readonly #threads: Thread[] = [];
   /** By path: the threads that may have the database open. */
   readonly #users = new Map<string, Set<Thread>>();
-  /** By path: the thread of the last call. It has cached the most for that database. */
+  /** By path: the thread of the last call. */
   readonly #assigned = new Map<string, Thread>();
+  /** By path: the thread that gets most calls without an order, so that only one caches the parts. */
+  readonly #homes = new Map<string, Thread>();
   readonly #usage = new ThreadUsage();
   /** One of the threads, once a call has needed it. */
   #reserved: Thread | undefined;
@@ -67,7 +69,8 @@ export class ThreadPool {
   async callOnce(call: Call): Promise<Reply> {
     const isKnown = this.#users.has(call.path) || this.#assigned.has(call.path);
     const reply = await this.call(call);
-    if (!isKnown) for (const paths of [this.#users, this.#assigned]) paths.delete(call.path);
+    if (isKnown) return reply;
+    for (const paths of [this.#users, this.#assigned, this.#homes]) paths.delete(call.path);
     return reply;
   }
 
@@ -144,6 +147,7 @@ export class ThreadPool {
   #forgetClosed(path: string): void {
     this.#users.delete(path);
     this.#usage.delete(path);
+    this.#homes.delete(path);
     if (!this.#options.isOrdered) this.#assigned.delete(path);
   }
 
@@ -231,10 +235,11 @@ export class ThreadPool {
     }
     if (this.#mayUseReserve(job))
       return this.#reserved ?? this.#reserve(assigned ?? leastBusy(running));
-    if (!isOrdered) return leastBusy(running, assigned);
-    const all = [...this.#assigned.values()];
-    const countOf = (thread: Thread): number => all.filter((one) => one === thread).length;
-    return running.reduce((one, other) => (countOf(other) < countOf(one) ? other : one));
+    if (isOrdered) return leastUsed(running, this.#assigned);
+    const known = this.#homes.get(path);
+    const home = known && running.includes(known) ? known : leastUsed(running, this.#homes);
+    this.#homes.set(path, home);
+    return leastBusy(running, home);
   }
 
   #check(): void {
@@ -258,9 +263,17 @@ export class ThreadPool {
   }
 }
 
+function leastUsed(threads: readonly Thread[], byPath: ReadonlyMap<string, Thread>): Thread {
+  const all = [...byPath.values()];
+  const countOf = (thread: Thread): number => all.filter((one) => one === thread).length;
+  return threads.reduce((one, other) => (countOf(other) < countOf(one) ? other : one));
+}
+
+/** The preferred thread wins with up to half as many calls more. */
 function leastBusy(threads: readonly Thread[], preferred?: Thread): Thread {
   const fast = threads.filter(({ isSlow }) => !isSlow);
   const usable = fast.length > 0 ? fast : threads;
-  const loadOf = (thread: Thread): number => 2 * thread.callsCount + Number(thread !== preferred);
+  const loadOf = (thread: Thread): number =>
+    thread === preferred ? 2 * thread.callsCount : 3 * thread.callsCount + 1.5;
   return usable.reduce((one, other) => (loadOf(other) < loadOf(one) ? other : one));
 }

@@ -4,7 +4,11 @@ import { parseJson } from "../../../../src/common/base/exact-number.js";
 import { findJsonFault } from "../../../../src/common/base/json-fault.js";
 import { parseStrictJson } from "../../../../src/common/base/strict-json.js";
 import { ByteReader, ByteWriter, SegmentWriter } from "../../../../src/node/search/blocks/bytes.js";
-import { hashOfId, idFilterOf, passes } from "../../../../src/node/search/blocks/id-filter.js";
+import {
+  hashOfKey,
+  bloomFilterOf,
+  passes,
+} from "../../../../src/node/search/blocks/bloom-filter.js";
 import { PartCache } from "../../../../src/node/search/blocks/part-cache.js";
 import { SegmentBytes } from "../../../../src/node/search/blocks/segment-bytes.js";
 import {
@@ -96,6 +100,17 @@ it.each([1, 2, 3, 16, 17, 33, 64, 65])("keys of %i different bytes are read back
   expect(scanned(dictionary, 7, keys.length - 1)).toEqual(keys.slice(7, -1));
 });
 
+it.each([64, 65, 5000])("a filter passes all %i keys, and few others", (count) => {
+  const all = Array.from({ length: 2 * count }, (_, at) => String(1e6 + at));
+  const keys = all.filter((_, at) => at % 2 === 0);
+  const writer = new SegmentWriter();
+  const head = writeDictionary(writer, keys, () => 1, true);
+  const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
+  expect(all.filter((key) => dictionary.find(key) !== undefined)).toEqual(keys);
+  const passedCount = all.filter((key) => dictionary.mayHave(key)).length;
+  expect(passedCount < 1.05 * count).toBe(count > 64);
+});
+
 it("a scan for a pattern omits only groups without its letters", () => {
   const { some, below, pick } = diceOf(1);
   const keyOf = (): string => `${below(1e6)}${below(300) === 0 ? pick(["Zap", "zap", "zip"]) : ""}`;
@@ -175,8 +190,8 @@ it("keys sort like their texts and addresses", () => {
 });
 
 it.each([100, 4096, 65_536])("a filter of %i IDs passes them all, and few others", (length) => {
-  const hashes = Uint32Array.from({ length: length + 100_000 }, (_, at) => hashOfId(`id-${at}`));
-  const filter = idFilterOf(hashes.subarray(0, length));
+  const hashes = Uint32Array.from({ length: length + 100_000 }, (_, at) => hashOfKey(`id-${at}`));
+  const filter = bloomFilterOf(hashes.subarray(0, length));
   expect(hashes.subarray(0, length).every((hash) => passes(filter, hash))).toBe(true);
   expect(hashes.subarray(length).filter((hash) => passes(filter, hash)).length).toBeLessThan(100);
 });

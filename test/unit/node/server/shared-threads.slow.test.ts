@@ -139,6 +139,28 @@ it("the shards of one slow search do not take the reserved thread", patience, as
   expect(new Set(threads).size).toBe(2);
 });
 
+it("each copy returns to its own thread, and two copies have different ones", async () => {
+  const engine = engineWith({});
+  const shards = [await TestShard.open(engine), await TestShard.open(engine)];
+  for (const shard of shards) await shard.put({ a: { text: "word" } });
+  const add = vi.spyOn(Thread.prototype, "add");
+  onTestFinished(() => {
+    add.mockRestore();
+  });
+  const threadsOf = async (shard: TestShard, searchesCount: number): Promise<unknown[]> => {
+    add.mockClear();
+    await Promise.all(Array.from({ length: searchesCount }, () => shard.find({ match_all: {} })));
+    return add.mock.contexts.filter((_, at) => add.mock.calls[at]?.[0].name === "search");
+  };
+  const homes: unknown[] = [];
+  for (const shard of shards) homes.push(...(await threadsOf(shard, 1)));
+  expect(new Set(homes).size).toBe(2);
+  for (const [at, shard] of shards.entries()) {
+    expect(new Set(await threadsOf(shard, 2)).size).toBe(2);
+    expect(homes.indexOf((await threadsOf(shard, 1))[0])).toBe(at);
+  }
+});
+
 it.each([1, 4])("slow searches in %i copies do not delay another copy", patience, async (count) => {
   const engine = engineWith({ searchMsMax: 100_000 });
   const quiet = await TestShard.open(engine);

@@ -54,6 +54,7 @@ const rows: readonly (readonly [name: string, file: string, find: string, replac
     "slots = union(slots, listed)",
     "slots = listed",
   ],
+  ["asks-the-filter-for-a-range", "matching/key-filters", "to !== keyAfter(from) || ", ""],
   ["reads-gaps-as-ordinals", "blocks/value-column", "isRising ? toTypedSums(list) : list", "list"],
   [
     "skips-the-highest-value",

@@ -1,18 +1,17 @@
-/** A Bloom filter for the IDs of a segment. About one in 2000 absent IDs passes it. */
+/** A Bloom filter. With 2 bytes for each key, one in 2000 absent keys passes it; with 1.25, one in 100. */
 import type { Key } from "../fields/keys.js";
 
-const bytesPerId = 2;
 const probesCount = 10;
 
 /** FNV-1a. */
-export function hashOfId(id: Key): number {
+export function hashOfKey(key: Key): number {
   let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < id.length; at++) hash = Math.imul(hash ^ id.charCodeAt(at), 0x01000193);
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
   return hash;
 }
 
-export function idFilterOf(hashes: Uint32Array): Uint8Array {
-  const filter = new Uint8Array(bytesPerId * hashes.length);
+export function bloomFilterOf(hashes: Uint32Array, bytesPerKey = 2): Uint8Array {
+  const filter = new Uint8Array(Math.ceil(bytesPerKey * hashes.length));
   for (const hash of hashes) {
     for (let probe = 0, state = hash | 0; probe < probesCount; probe++) {
       state = mixed(state);
