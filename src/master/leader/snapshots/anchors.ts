@@ -43,6 +43,8 @@ export interface AnchorInput {
   readonly owners: readonly string[];
   /** The running snapshot, or the next one. */
   readonly job: SnapshotCreation | undefined;
+  /** The catalog shows their chains only when this snapshot has ended. */
+  readonly writtenIndices: readonly IndexRef[];
   readonly mayBegin: boolean;
 }
 
@@ -97,8 +99,9 @@ export class Anchors {
       ...ready,
       ...missing.filter((index) => isStarting(index, context.clusterMs())),
     ];
+    const written = new Set(input.writtenIndices.map(({ uuid }) => uuid));
     this.#awaitsNewIndex = expected.some(
-      ({ uuid }) => !tips.has(uuid) && !this.#failedAtMs.has(uuid),
+      ({ uuid }) => !tips.has(uuid) && !written.has(uuid) && !this.#failedAtMs.has(uuid),
     );
     if (input.mayBegin && ready.length > 0) this.#beginMissing(ready, input);
     this.#expire(input);

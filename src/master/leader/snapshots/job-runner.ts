@@ -5,6 +5,7 @@ import { BackgroundTask } from "./background-task.js";
 import type { Context } from "./context.js";
 import type { Problem } from "./leader-snapshots.js";
 import { ManifestWriter, type RunParts } from "./manifest-writer.js";
+import type { IndexRef } from "./orders.js";
 import type { Recorder } from "./records/recorder.js";
 import { SnapshotRun } from "./snapshot-run.js";
 
@@ -14,6 +15,7 @@ interface Running {
   readonly run: SnapshotRun;
   readonly writer: ManifestWriter;
   isFinal: boolean;
+  isWritten?: true;
 }
 
 const outcomes = { SUCCESS: "success", PARTIAL: "partial", FAILED: "failed" } as const;
@@ -41,6 +43,11 @@ export class JobRunner {
 
   get problem(): Problem | undefined {
     return this.#running?.writer.task.problem;
+  }
+
+  /** The indices of a snapshot that has written its manifest, but has not ended yet. */
+  get writtenIndices(): readonly IndexRef[] {
+    return this.#running?.isWritten === true ? this.#running.run.job.indices : [];
   }
 
   /** True while the start of a snapshot is being committed. */
@@ -94,13 +101,15 @@ export class JobRunner {
     return true;
   }
 
-  async #write({ run: { job }, writer }: Running): Promise<void> {
+  async #write(running: Running): Promise<void> {
+    const [{ writer }, { job }] = [running, running.run];
     const summary = await writer.write(
       () => (this.#recorder.isRecording ? { hasRecords: true } : {}),
       () => this.#context.state.snapshotJobs.get(job.id)?.stage === "running",
     );
     if (summary === undefined) return;
-    // Otherwise, the latest record could be older than a snapshot that the user knows to be done.
+    running.isWritten = true;
+    // The latest record must not be older than a finished snapshot.
     if (this.#recorder.isRecording) await this.#recorder.catchUp();
     await this.#finish(job, outcomes[summary.result], summary.reason);
   }

@@ -64,6 +64,8 @@ export const limits = {
   /** Minimum time between equal requests to a node. */
   syncGapMs: 50,
   flushWaitMs: 10_000,
+  /** A snapshot waits this long for the records. That covers a pause after a failure, and a flush. */
+  recordsWaitMs: 30_000,
   /** Time for which a snapshot waits for a primary that was unassigned at its start. */
   unassignedWaitMs: 5_000,
   /** Time for which an extra snapshot or the restorable time waits for a new index to start. */

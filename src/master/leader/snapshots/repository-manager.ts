@@ -181,6 +181,7 @@ export class RepositoryManager {
       policies: recorded,
       owners: [...recorded.map(({ snapshotId }) => snapshotId), ...unfinished.map((one) => one.id)],
       job,
+      writtenIndices: this.jobs.writtenIndices,
       mayBegin: !this.#sweeper.isListing && !this.jobs.isStarting,
     });
     this.recorder.step(recorded);

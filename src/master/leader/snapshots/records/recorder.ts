@@ -47,6 +47,7 @@ export class Recorder {
   #earlierGaps: RecordProgress["earlierGaps"] = [];
   #isListed = false;
   #flushesCount = 0;
+  /** The running calls of `flush` and `catchUp`. Each makes all uploads due at once. */
   #waitsCount = 0;
   #stepsCount = 0;
   /** The indices whose aliases have changed since the last upload, by UUID. */
@@ -136,36 +137,22 @@ export class Recorder {
       writer.step(this.#waitsCount > 0);
   }
 
-  /** Returns false if the repository may lack a change from before this call. */
+  /** Uploads without waiting for documents. Returns false if the repository may lack an earlier change. */
   async flush(): Promise<boolean> {
+    const isDone = (behind: readonly JournalWriter[]): boolean =>
+      behind.some(({ task }) => task.problem) ||
+      (behind.length === 0 && !this.#anchors.awaitsNewIndex);
     this.#flushesCount += 1;
     try {
-      return await this.catchUp();
+      return await this.#uploadUntil(isDone, limits.flushWaitMs);
     } finally {
       this.#flushesCount -= 1;
     }
   }
 
-  /** Like `flush`, but each upload still waits for the documents. */
-  async catchUp(): Promise<boolean> {
-    const { context } = this.#parts;
-    const [startMs, stepsCount] = [context.monotonicMs(), this.#stepsCount];
-    const behind = (): JournalWriter[] =>
-      [...this.#writers.values(), ...this.#ending].filter(
-        (writer) => writer.behindSinceMs <= startMs,
-      );
-    const isDone = (): boolean =>
-      this.#stepsCount > stepsCount &&
-      (behind().some(({ task }) => task.problem) ||
-        (behind().length === 0 && !this.#anchors.awaitsNewIndex));
-    this.#waitsCount += 1;
-    context.wake();
-    try {
-      await context.until(isDone, limits.flushWaitMs);
-      return behind().length === 0;
-    } finally {
-      this.#waitsCount -= 1;
-    }
+  /** Waits a limited time for the upload of all earlier changes, also after a failed attempt. */
+  async catchUp(): Promise<void> {
+    await this.#uploadUntil((behind) => behind.length === 0, limits.recordsWaitMs);
   }
 
   /** The loss of the newest upload leaves no hole. @throws MasterError */
@@ -183,6 +170,27 @@ export class Recorder {
   noteDamage(key: string): void {
     for (const writer of this.#writers.values()) writer.noteDamage(key);
     this.#parts.context.wake();
+  }
+
+  /** Returns true if no writer is behind the time of this call. */
+  async #uploadUntil(
+    isDone: (behind: readonly JournalWriter[]) => boolean,
+    limitMs: number,
+  ): Promise<boolean> {
+    const { context } = this.#parts;
+    const [startMs, stepsCount] = [context.monotonicMs(), this.#stepsCount];
+    const behind = (): JournalWriter[] =>
+      [...this.#writers.values(), ...this.#ending].filter(
+        (writer) => writer.behindSinceMs <= startMs,
+      );
+    this.#waitsCount += 1;
+    context.wake();
+    try {
+      await context.until(() => this.#stepsCount > stepsCount && isDone(behind()), limitMs);
+      return behind().length === 0;
+    } finally {
+      this.#waitsCount -= 1;
+    }
   }
 
   /** Returns true if the policy has a new snapshot. */

@@ -1,5 +1,5 @@
 /** Restores to a moment with the records of the metadata, with real nodes in virtual time. */
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 
 import { featureVersionMax } from "../../../../../src/master/state/versions.js";
 import {
@@ -112,21 +112,46 @@ it("uploads only the change, and at most once in each interval after a burst", a
   expect(restorableMs()).toBeGreaterThan(site.cluster.clock.wallMs() - 63_000);
 });
 
-it.each(["scheduled", "manual"])("ends a %s snapshot after the earlier records", async (kind) => {
-  await site.createIndex("films");
-  await site.protect();
-  // After this burst, the next change waits for a whole interval.
-  for (let second = 0; second < 20; second += 1) {
-    await addField("books", `field${second}`);
-    await site.wait(1000);
-  }
-  await site.cluster.propose({ kind: "index.delete", name: "films" });
-  await (kind === "manual" ? site.begin("one") : site.run(site.leader.runPolicy(yearly.name)));
-  await site.idle();
-  site.fails = ({ action }) => action === "write";
-  site.changeLeader();
-  await site.wait(1000);
-  expect((await site.restore("latest")).counts).toEqual({ books: 1 });
+const delays: Readonly<Record<string, () => Promise<void>>> = {
+  async "a burst of changes"() {
+    for (let second = 0; second < 20; second += 1) {
+      await addField("books", `field${second}`);
+      await site.wait(1000);
+    }
+  },
+  async "new indices"() {
+    for (const name of ["a", "b"]) await site.createIndex(name);
+    const add = { action: "add", indexName: "b", alias: "new", filter: "", options: {} } as const;
+    await site.cluster.propose({ kind: "index.aliases", actions: [add] });
+  },
+  async "failed uploads"() {
+    site.fails = ({ action }) => action === "write";
+    await addField("books", "late");
+    await site.wait(3000);
+    const count = site.requests.length;
+    await site.until(() => site.requests.slice(count).some(({ action }) => action === "write"));
+    await site.wait(50);
+    site.fails = () => false;
+  },
+};
+
+describe.each(["scheduled", "manual"])("a %s snapshot", (kind) => {
+  it.each(Object.entries(delays))(
+    "ends soon, and after the records, after %s",
+    async (_, delay) => {
+      await site.createIndex("films");
+      await site.protect();
+      await delay();
+      await site.cluster.propose({ kind: "index.delete", name: "films" });
+      await (kind === "manual" ? site.begin("one") : site.run(site.leader.runPolicy(yearly.name)));
+      await site.until(() => site.state.snapshotJobs.size === 0, 3000);
+      const names = [...site.state.indices.keys()].sort();
+      site.fails = ({ action }) => action === "write";
+      site.changeLeader();
+      await site.wait(1000);
+      expect(Object.keys((await site.restore("latest")).counts).sort()).toEqual(names);
+    },
+  );
 });
 
 it("keeps records and chains from a cleanup, and frees them with their snapshot", async () => {
