@@ -32,6 +32,8 @@ export async function scrollDuringMoves(scene: Scene): Promise<void> {
   findings.expect(error === undefined, "balance", () => `a move ends a scroll: ${error?.message}`);
   await until(scene, "the balance moves a copy", () => holders().includes(last));
   await scroll(scene, () => scene.wait(5000).then(() => exclude(scene, last)));
+  // An earlier move can end the scroll at once. Its points stay much longer than this.
+  await scene.wait(reader.keepAliveMs / 4);
   findings.expect(!holders().includes(last), "drain", () => "an exclusion waits for a scroll");
   await exclude(scene, undefined);
 }
