@@ -23,7 +23,7 @@ const filterBytesPerKey = 1.25;
 
 /**
  * @param writeEntry Writes the payload of a key, and returns its number.
- * @param hasFilter True if searches often ask for keys that only other segments have.
+ * @param hasFilter True to write a Bloom filter in format 3.
  */
 export function writeDictionary(
   writer: SegmentWriter,

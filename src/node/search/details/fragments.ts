@@ -1,5 +1,5 @@
 /** Divides a text into the fragments around its marks. */
-import { firstNotBefore } from "../blocks/bytes.js";
+import { Buffer } from "node:buffer";
 import type { HighlightedField } from "./highlight-options.js";
 import type { Mark, Span } from "./marks.js";
 
@@ -14,27 +14,22 @@ const wordOrGap =
 
 /** The ends of the matches of an expression, and both ends of the text. */
 class Boundaries {
-  readonly #offsets = [0];
+  readonly #flags: Uint8Array;
 
   constructor(text: string, expression: RegExp) {
+    // The pool of small buffers is much faster than new memory for each text.
+    this.#flags = Buffer.allocUnsafe(text.length).fill(0);
     // No match is empty. Unlike `matchAll`, this creates no object for each one.
-    for (expression.lastIndex = 0; expression.test(text) && expression.lastIndex < text.length;)
-      this.#offsets.push(expression.lastIndex);
-    this.#offsets.push(text.length);
+    for (expression.lastIndex = 0; expression.test(text);) this.#flags[expression.lastIndex] = 1;
   }
 
-  /** Never returns the end of the text. */
   atOrBefore(offset: number): number {
-    return this.#offsets[this.#positionAfter(offset) - 1] ?? 0;
+    return offset <= 0 ? 0 : Math.max(0, this.#flags.lastIndexOf(1, offset));
   }
 
   after(offset: number): number {
-    return this.#offsets[Math.max(1, this.#positionAfter(offset))] ?? 0;
-  }
-
-  #positionAfter(offset: number): number {
-    const offsets = this.#offsets;
-    return firstNotBefore(offsets.length - 1, (at) => (offsets[at] ?? 0) <= offset);
+    const found = this.#flags.indexOf(1, offset + 1);
+    return found < 0 ? this.#flags.length : found;
   }
 }
 

@@ -22,7 +22,7 @@ export function leafPlanOf(leaf: FieldLeaf, parts: readonly Part[], boost: numbe
   const weighted = groups.length === 1 ? groups : groups.flat().map((key) => [key]);
   const statistics = statisticsOf(boost === 0 ? [] : parts, leaf.column, weighted, leaf.peers);
   const plan = scoredPlan(leaf, statistics, boost);
-  // Each key that some document has adds to the weight.
+  // The weight is 0 only if no document has any of the keys.
   const isAbsent = boost > 0 && statistics.weight === 0;
   return isAbsent ? { score: plan.score, matcherFor: () => undefined } : plan;
 }

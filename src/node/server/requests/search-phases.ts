@@ -19,10 +19,10 @@ import {
   searchedShardsCountMax,
   skipCheckMs,
   searchMsMax,
-  responseBytesMax,
 } from "../limits.js";
 import { encodeCommand, decodeReply } from "../points/commands.js";
 import { type FoundHit, heldBytesOf, lengthOfHits, requireFewBytes } from "./best-hits.js";
+import type { Hold } from "./memory-budget.js";
 import {
   type Found,
   type SearchDeps,
@@ -30,7 +30,7 @@ import {
   type SearchScope,
   searchShards,
 } from "./searches.js";
-import { searchShard } from "./shard-requests.js";
+import { searchShard, sendCommand } from "./shard-requests.js";
 import { runSliced } from "./sliced.js";
 import { assertDefined } from "../../../common/base/assert.js";
 
@@ -61,7 +61,12 @@ export async function searchInPhases(
       deps.clock,
       texts.some(({ length }) => length > largeTextLength),
     );
-  const { hold, signal } = scope;
+  let heldBytes = 0;
+  const hold: Hold = (bytes) => {
+    scope.hold(bytes);
+    heldBytes += bytes;
+  };
+  const { signal } = scope;
   const found = await searchShards(deps, shards, first, { hold, signal, innerKeysIn: choose });
   const skippedCount = all.length - shards.length;
   // A skipped shard can accept what the others reject, and give the response its empty buckets.
@@ -71,9 +76,10 @@ export async function searchInPhases(
     (failures.length === shards.length || failures.some(({ error }) => error.statusCode === 400));
   const hits = isDoubtful
     ? undefined
-    : await withDocuments(deps, shards, { request, found }, scope);
-  if (hits === undefined) return searchShards(deps, all, request, scope);
-  return { ...found, hits, shardsCount: all.length, skippedCount };
+    : await withDocuments(deps, shards, { request, found }, { hold, signal });
+  if (hits !== undefined) return { ...found, hits, shardsCount: all.length, skippedCount };
+  hold(-heldBytes);
+  return searchShards(deps, all, request, scope);
 }
 
 /**
@@ -122,54 +128,58 @@ async function withDocuments(
 ): Promise<readonly FoundHit[] | undefined> {
   const brief = found.hits.filter(({ origin }) => origin !== undefined);
   if (brief.length === 0) return found.hits;
+  const searchId = randomInt(2 ** 47);
   const common = encodeRequest({
     ...request,
     aggregations: undefined,
     acceptsPieces: true,
-    searchId: randomInt(2 ** 47),
+    searchId,
   });
   const whole = new Map<FoundHit, FoundHit>();
+  const running = new Map<Part, SearchedShard>();
   let isComplete = true;
   let length = lengthOfHits(found.hits);
-  await forEachLimited(
-    partsOf(brief),
-    common.length > largeTextLength ? 1 : searchedShardsCountMax,
-    async (part) => {
-      const [{ shardRank, origin = "", indexName }] = part;
-      const shard = assertDefined(shards[shardRank], "each hit has a shard");
-      const fetched = { origin, numbers: part.map(({ sequence }) => sequence) };
-      const query = withMembers(common, { ...shard.members, indexName, fetched });
-      const result =
-        isComplete && signal?.aborted !== true
-          ? await searchShard(deps, shard, query, {
-              waitMs: 0,
-              runMs: searchMsMax,
-              hold,
-              signal,
-              isFetch: true,
-            })
-          : undefined;
-      if (result instanceof RestError || result?.origin !== origin) {
-        isComplete = false;
-        return;
-      }
-      length += lengthOfHits(result.hits);
-      // The parts that still run must not keep documents whose memory is no longer counted.
-      if (length > responseBytesMax) isComplete = false;
-      if (!isComplete) whole.clear();
-      requireFewBytes(length);
-      hold(heldBytesOf(result.hits));
-      for (const [at, hit] of part.entries()) {
-        whole.set(hit, {
-          ...hit,
-          ...result.hits[at],
-          score: hit.score,
-          sort: hit.sort,
-          origin: undefined,
-        });
-      }
-    },
-  );
+  // The parts that still run must not keep documents whose memory is no longer counted.
+  const giveUp = (): void => {
+    isComplete = false;
+    whole.clear();
+    for (const shard of running.values())
+      sendCommand(deps, shard, { is: "cancel", searchId }).catch(() => undefined);
+    running.clear();
+  };
+  const isWanted = (): boolean => isComplete && signal?.aborted !== true;
+  const fetch = async (part: Part): Promise<void> => {
+    if (!isWanted()) return;
+    const [{ shardRank, origin = "", indexName }] = part;
+    const shard = assertDefined(shards[shardRank], "each hit has a shard");
+    const fetched = { origin, numbers: part.map(({ sequence }) => sequence) };
+    const query = withMembers(common, { ...shard.members, indexName, fetched });
+    const limits = { waitMs: 0, runMs: searchMsMax, hold, signal, isFetch: true } as const;
+    running.set(part, shard);
+    const result = await searchShard(deps, shard, query, limits).finally(() =>
+      running.delete(part),
+    );
+    if (!isWanted() || result instanceof RestError || result.origin !== origin) {
+      giveUp();
+      return;
+    }
+    requireFewBytes((length += lengthOfHits(result.hits)));
+    hold(heldBytesOf(result.hits));
+    for (const [at, hit] of part.entries()) {
+      const { score, sort } = hit;
+      whole.set(hit, { ...hit, ...result.hits[at], score, sort, origin: undefined });
+    }
+  };
+  const countMax = common.length > largeTextLength ? 1 : searchedShardsCountMax;
+  signal?.addEventListener("abort", giveUp);
+  try {
+    await forEachLimited(partsOf(brief), countMax, fetch);
+  } catch (error) {
+    giveUp();
+    throw error;
+  } finally {
+    signal?.removeEventListener("abort", giveUp);
+  }
   if (whole.size < brief.length) return undefined;
   return found.hits.map((hit) => whole.get(hit) ?? hit);
 }

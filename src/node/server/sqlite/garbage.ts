@@ -52,12 +52,12 @@ export function limitMainGarbage(residentBytes: number = readResidentBytes()): v
   else measure();
 }
 
-function limitGarbageIncrementally(isScarce: boolean): void {
+function limitGarbageIncrementally(isMemoryScarce: boolean): void {
   const { usedBytes, heapBytes } = measure();
   const hasFreePages = peakHeapBytes - heapBytes > garbageShare * threadFreePagesBytesMax;
   if (!hasFreePages && usedBytes - liveBytes <= garbageShare * threadGarbageBytesMax) return;
   // A collection that starts in this mode returns the free pages, but discards compiled code.
-  if (hasFreePages || isScarce) setFlagsFromString("--memory-saver-mode");
+  if (hasFreePages || isMemoryScarce) setFlagsFromString("--memory-saver-mode");
   // No function starts an incremental collection. This buffer is never written, so it gets no pages.
   Buffer.allocUnsafeSlow(triggerBytes).buffer.transfer(0);
   setFlagsFromString("--no-memory-saver-mode");

@@ -40,7 +40,7 @@ export class ThreadPool {
   readonly #users = new Map<string, Set<Thread>>();
   /** By path: the thread of the last call. */
   readonly #assigned = new Map<string, Thread>();
-  /** By path: the thread that gets most calls without an order, so that only one caches the parts. */
+  /** By path: the preferred thread in an unordered pool. It has cached the most for that database. */
   readonly #homes = new Map<string, Thread>();
   readonly #usage = new ThreadUsage();
   /** One of the threads, once a call has needed it. */
@@ -235,9 +235,9 @@ export class ThreadPool {
     }
     if (this.#mayUseReserve(job))
       return this.#reserved ?? this.#reserve(assigned ?? leastBusy(running));
-    if (isOrdered) return leastUsed(running, this.#assigned);
+    if (isOrdered) return withFewestPaths(running, this.#assigned);
     const known = this.#homes.get(path);
-    const home = known && running.includes(known) ? known : leastUsed(running, this.#homes);
+    const home = known && running.includes(known) ? known : withFewestPaths(running, this.#homes);
     this.#homes.set(path, home);
     return leastBusy(running, home);
   }
@@ -263,13 +263,13 @@ export class ThreadPool {
   }
 }
 
-function leastUsed(threads: readonly Thread[], byPath: ReadonlyMap<string, Thread>): Thread {
+function withFewestPaths(threads: readonly Thread[], byPath: ReadonlyMap<string, Thread>): Thread {
   const all = [...byPath.values()];
   const countOf = (thread: Thread): number => all.filter((one) => one === thread).length;
   return threads.reduce((one, other) => (countOf(other) < countOf(one) ? other : one));
 }
 
-/** The preferred thread wins with up to half as many calls more. */
+/** Selects the preferred thread, unless it has over 1.5 times the calls of another. */
 function leastBusy(threads: readonly Thread[], preferred?: Thread): Thread {
   const fast = threads.filter(({ isSlow }) => !isSlow);
   const usable = fast.length > 0 ? fast : threads;

@@ -137,7 +137,7 @@ export function describeRandomRequests(seeds: readonly number[]): void {
       expectSame(old, converted, searchOf(dice, plainPools));
       // A guess also finds the values that it coerces, such as "5" among numbers.
       const mixed = { query: leafOf(dice, mixedPools), sort: "_id" };
-      // Such a string is no longer divided into words, so 5.5 does not find "5".
+      // Only format 1 divides such a string into words, so that 5.5 finds "5".
       if (/^\{"match":\{"\w+":5\.5/.test(JSON.stringify(mixed.query))) continue;
       expect
         .soft(linesOf(converted.search(mixed)), JSON.stringify(mixed))

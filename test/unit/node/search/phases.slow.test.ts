@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { assertDefined } from "../../../../src/common/base/assert.js";
 import type { Router } from "../../../../src/node/library/routing/router.js";
@@ -120,4 +121,48 @@ it("fetching too many bytes from many shards fails before it holds them all", as
   await expect(response).rejects.toThrow("use a lower [size]");
   expect(keptBytes).toBeGreaterThan(responseBytesMax);
   expect(keptBytes).toBeLessThan(2.1 * responseBytesMax);
+});
+
+/** Each of 100 shards has one hit. The first fetch responds first. */
+function slowFetches(hasLostLast: boolean): { router: Partial<Router>; sent: string[] } {
+  const hit = { id: "1", sequence: 1, term: 1, version: 1, score: 1, sort: [] };
+  const sent: string[] = [];
+  const searchShard: Router["searchShard"] = async ({ indexName }, query) => {
+    const command = decodeCommand(query)?.command;
+    const { fetched, wholeHitsCountMax } = command === undefined ? decodeRequest(query) : {};
+    sent.push(command?.is ?? (fetched === undefined ? "search" : "fetch"));
+    if (fetched !== undefined) await sleep(indexName === "0" ? 0 : 20);
+    const isBrief = wholeHitsCountMax !== undefined;
+    const isLost = hasLostLast && fetched !== undefined && indexName === "99";
+    const hits = [isBrief ? hit : { ...hit, source: `"${"x".repeat(10_000)}"` }];
+    const origin = (isBrief || fetched !== undefined) && !isLost ? { origin: "copy" } : {};
+    return {
+      result: "found",
+      bytes: encodeResult({ kind: "hits", total: 1, hits, order: [], ...origin }),
+    };
+  };
+  return { router: { searchShard }, sent };
+}
+
+it("a lack of memory cancels the running fetches, and starts no further ones", async () => {
+  const { router, sent } = slowFetches(false);
+  let holdsCount = 0;
+  const hold = (bytes: number): void => {
+    if (bytes > 0 && sent.includes("fetch") && ++holdsCount === 1) throw new Error("no memory");
+  };
+  await expect(respondThrough(router, 100, { size: 100 }, hold)).rejects.toThrow("no memory");
+  await sleep(100);
+  const countOf = (kind: string): number => sent.filter((one) => one === kind).length;
+  expect([countOf("fetch"), countOf("cancel"), holdsCount]).toEqual([32, 31, 1]);
+});
+
+it("a search that is repeated in one phase does not count its memory twice", async () => {
+  const peakOf = async (hasLostLast: boolean): Promise<number> => {
+    let [heldBytes, peakBytes] = [0, 0];
+    await respondThrough(slowFetches(hasLostLast).router, 100, { size: 100 }, (bytes) => {
+      peakBytes = Math.max(peakBytes, (heldBytes += bytes));
+    });
+    return peakBytes;
+  };
+  expect(await peakOf(true)).toBeLessThan(1.1 * (await peakOf(false)));
 });
