@@ -167,10 +167,18 @@ export const urgentResidentBytesMin: number = 768 * 2 ** 20;
 export const threadFreePagesBytesMax: number = 64 * 2 ** 20;
 /** V8's default for the young generation would let each thread keep much more garbage. */
 export const youngMibs = { usual: 6, search: 24 } as const;
-/** Below this resident memory of the node, a thread that searches may keep more decoded parts. */
-export const spareResidentBytesMax: number = 640 * 2 ** 20;
-/** The garbage that such a thread may keep, up to {@link cachingResidentBytesMax}. */
-export const searchGarbageBytesMax: number = 160 * 2 ** 20;
+/**
+ * Resident memory of the node. Below the first size, a thread that searches may keep more decoded
+ * parts. Above the second one, all threads keep few of them.
+ */
+export const residentLimits: Readonly<
+  Record<"growing" | "settled", { spareBytesMax: number; scarceBytesMax: number }>
+> = {
+  growing: { spareBytesMax: 640 * 2 ** 20, scarceBytesMax: 704 * 2 ** 20 },
+  settled: { spareBytesMax: 704 * 2 ** 20, scarceBytesMax: 784 * 2 ** 20 },
+};
+/** The garbage that a thread that searches may keep, up to the second size. */
+export const searchGarbageBytesMax: number = 80 * 2 ** 20;
 export const garbageCheckMs = 50;
 /** The same for a search thread without calls. */
 export const idleCacheCheckMs = 500;
@@ -190,9 +198,7 @@ export const cachedPartsBytesMax: number = 40 * 2 ** 20;
 export const viewsBytesMax: number = 16 * 2 ** 20;
 /** A thread that searches many documents keeps more decoded parts. */
 export const cachedBytesPerDocument = 48;
-export const searchedPartsBytesMax: number = 80 * 2 ** 20;
-/** Above this resident memory of the node, the threads keep few decoded parts. */
-export const cachingResidentBytesMax: number = 704 * 2 ** 20;
+export const searchedPartsBytesMax: number = 64 * 2 ** 20;
 /** Per node: unsealed blocks, apart from the first one of each copy, above which large copies wait. */
 export const recentBlocksCountMax = 22;
 /** A copy that fills each block within this time, and has had no search, seals many blocks at once. */

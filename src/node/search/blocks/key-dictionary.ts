@@ -97,7 +97,7 @@ export class KeyDictionary extends Dictionary {
     if (filter === undefined) return true;
     const copy = ({ buffer }: ByteReader): Uint8Array => new Uint8Array(buffer);
     return passes(
-      this.#bytes.decoded(filter, copy, ({ length }) => length),
+      this.#bytes.decoded(filter, copy, ({ length }) => length, "guide"),
       hashOfKey(key),
     );
   }
@@ -160,6 +160,7 @@ export class KeyDictionary extends Dictionary {
       index,
       (reader) => new KeyGroup(reader, Math.ceil(count / groupLength), alphabet),
       KeyGroup.bytesOf,
+      count > groupLength ? "data" : "guide",
     );
   }
 

@@ -4,7 +4,7 @@ import type { Steps } from "../../../common/base/steps.js";
 import { derivingBytesMax } from "../limits.js";
 import { ByteReader, type Span } from "./bytes.js";
 import type { Cost } from "./collections.js";
-import { CachedParts, type PartCache } from "./part-cache.js";
+import { CachedParts, type PartCache, type PartKind } from "./part-cache.js";
 
 interface Derivation {
   readonly owner: SegmentBytes;
@@ -34,8 +34,9 @@ export class SegmentBytes extends CachedParts {
     span: Span,
     decode: (reader: ByteReader) => Part,
     bytesOf: (part: Part) => number,
+    kind?: PartKind,
   ): Part {
-    return this.get(span[0], () => decode(new ByteReader(this.read(span))), bytesOf);
+    return this.get(span[0], () => decode(new ByteReader(this.read(span))), bytesOf, kind);
   }
 
   /** For slow work. If `checkTime` throws, the next call with this key continues the steps. */

@@ -115,6 +115,7 @@ export class SegmentFields {
       key,
       () => neededColumns(segment, mapping, scope(), checkTime),
       bytesOf,
+      "guide",
     );
   }
 

@@ -1,6 +1,6 @@
 /** The views of this thread on its copies, within limits that do not depend on their number. */
 import type { Root } from "../../search/blocks/layout.js";
-import { PartCache } from "../../search/blocks/part-cache.js";
+import { guideShareMax, PartCache } from "../../search/blocks/part-cache.js";
 import { RecentSegments } from "../../search/blocks/recent-segments.js";
 import { ShardView } from "../../search/blocks/shard-view.js";
 import type { Connection } from "../database/connection.js";
@@ -76,7 +76,9 @@ export function sizeCacheForSearches(): void {
 /** Large requests need the memory more than the caches do. */
 export function limitCache(memory: "spare" | "scarce" | "exhausted"): void {
   hasSpareMemory = memory === "spare";
-  if (!hasSpareMemory) cache.shrinkTo(cachedPartsBytesMax / (memory === "scarce" ? 1 : 8));
+  if (memory === "scarce") cache.shrinkTo(cachedPartsBytesMax);
+  const guideBytes = Math.min(cache.guideBytes, guideShareMax * cachedPartsBytesMax);
+  if (memory === "exhausted") cache.shrinkTo(Math.max(guideBytes, cachedPartsBytesMax / 8));
 }
 
 function isSameRoot(one: Root, other: Root): boolean {

@@ -8,7 +8,7 @@ import { runInNewContext } from "node:vm";
 import {
   plannedMemoryBytes,
   relaxedResidentBytesMax,
-  spareResidentBytesMax,
+  residentLimits,
   threadFreePagesBytesMax,
   threadGarbageBytesMax,
   urgentResidentBytesMin,
@@ -48,7 +48,7 @@ export function readResidentBytes(): number {
 export function limitMainGarbage(residentBytes: number = readResidentBytes()): void {
   if (residentBytes > garbageShare * urgentResidentBytesMin) limitGarbage();
   else if (residentBytes > garbageShare * relaxedResidentBytesMax)
-    limitGarbageIncrementally(residentBytes > garbageShare * spareResidentBytesMax);
+    limitGarbageIncrementally(residentBytes > garbageShare * residentLimits.settled.spareBytesMax);
   else measure();
 }
 

@@ -1,14 +1,10 @@
 /** Lets a thread keep decoded parts and garbage only as far as the node has memory for them. */
 import { limitCache } from "../format-2/views.js";
-import {
-  cachingResidentBytesMax,
-  garbageCheckMs,
-  idleCacheCheckMs,
-  searchGarbageBytesMax,
-  spareResidentBytesMax,
-} from "../limits.js";
+import { garbageCheckMs, idleCacheCheckMs, searchGarbageBytesMax } from "../limits.js";
 import { garbageShare, limitGarbage, readResidentBytes } from "./garbage.js";
+import { MemorySupply } from "./memory-supply.js";
 
+const supply = new MemorySupply();
 let checkedAtMs = 0;
 let mayKeepGarbage = false;
 let isSearcher = false;
@@ -25,11 +21,9 @@ export function limitMemory(hasSearched: boolean): void {
 
 function checkNode(): void {
   checkedAtMs = performance.now();
-  const residentBytes = readResidentBytes();
-  const isSpare = garbageShare === 1 && residentBytes < spareResidentBytesMax;
-  mayKeepGarbage = garbageShare === 1 && residentBytes <= cachingResidentBytesMax;
-  const shortage = residentBytes > cachingResidentBytesMax ? "exhausted" : "scarce";
-  limitCache(isSpare ? "spare" : shortage);
+  const present = supply.at(readResidentBytes(), checkedAtMs);
+  mayKeepGarbage = garbageShare === 1 && present !== "exhausted";
+  limitCache(garbageShare < 1 && present === "spare" ? "scarce" : present);
   clearTimeout(timer);
   if (isSearcher) timer = setTimeout(limitMemory, idleCacheCheckMs, false).unref();
 }

@@ -33,3 +33,15 @@ it("a full cache replaces the parts of an earlier search", () => {
   loadsCount(new CachedParts(cache), 99);
   expect(loadsCount(new CachedParts(cache), 80)).toBe(0);
 });
+
+it.each([
+  [70, 70],
+  [90, 74],
+])("a flood of data leaves of %i guides about %i", (count, keptCount) => {
+  const cache = new PartCache(100 * partBytes);
+  const guides = new CachedParts(cache);
+  const keys = Array.from({ length: count }, (_, key) => key);
+  for (const key of keys) guides.get(key, Object, () => partBytes, "guide");
+  loadsCount(new CachedParts(cache), 1000);
+  expect(keys.filter((key) => guides.has(key))).toHaveLength(keptCount);
+});
