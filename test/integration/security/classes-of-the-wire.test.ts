@@ -16,6 +16,7 @@ import { requestBytesMax } from "../../../src/master/api/limits.js";
 import { freePorts } from "../../support/processes.js";
 import { RawClient, frame, requestHeaders } from "../../support/net/http2/raw-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
+import { collectGarbage } from "../../support/garbage.js";
 import * as members from "../../support/net/peers/members.js";
 
 interface Running {
@@ -122,6 +123,7 @@ describe.each(listeners)("%s", (_, start) => {
 
   /** Sends until done or disconnected, then checks other clients and the memory. */
   async function survives(...parts: readonly Buffer[]): Promise<void> {
+    await collectGarbage();
     const before = memoryBytes();
     const client = connect();
     for (const part of parts) {
@@ -130,7 +132,8 @@ describe.each(listeners)("%s", (_, start) => {
       await drained(client);
     }
     await othersAreServed();
-    expect(memoryBytes() - before).toBeLessThan(96 * kiB * kiB);
+    await collectGarbage();
+    expect(memoryBytes() - before).toBeLessThan(48 * kiB * kiB);
   }
 
   const times = (count: number, make: (n: number) => Buffer): Buffer =>

@@ -111,8 +111,7 @@ export class Primary {
     const result = await this.#reading(objectBytes + query.length, async () => {
       if (flags.skips_queue === true) return this.#log.search(query, { name, uuid });
       if (flags.is_linearizable === true) await this.#group.confirmed(-1, commitWaitMsMax);
-      // A primary that cannot reach the masters learns of its successor only from its replicas.
-      if (this.#group.termAgeMs > termAgeMsMax) await this.#group.confirmed(-1, commitWaitMsMax);
+      if (this.#hasOldTerm) await this.#group.confirmed(-1, commitWaitMsMax);
       return this.#searches.run(
         () =>
           this.#deps.stats.timeSearch(this.#copy, () => this.#log.search(query, { name, uuid })),
@@ -129,9 +128,14 @@ export class Primary {
   /** Like {@link search}, without the queue and the statistics. */
   async ask(query: Uint8Array): Promise<Buffer> {
     await this.#requireActive();
-    if (this.#group.termAgeMs > termAgeMsMax) await this.#group.confirmed(-1, commitWaitMsMax);
+    if (this.#hasOldTerm) await this.#group.confirmed(-1, commitWaitMsMax);
     const { indexName: name, indexUuid: uuid } = this.#copy.record;
     return bufferOf(await this.#log.search(query, { name, uuid }));
+  }
+
+  /** A primary that cannot reach the masters learns of its successor only from its replicas. */
+  get #hasOldTerm(): boolean {
+    return this.#group.termAgeMs > termAgeMsMax;
   }
 
   async fetch(request: Request<"Fetch">): Promise<Response<"Fetch">> {

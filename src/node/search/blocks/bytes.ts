@@ -262,6 +262,11 @@ export function firstNotBefore(count: number, isBefore: (at: number) => boolean)
   return low;
 }
 
+/** For short lists, the pool of buffers is much faster than new memory. */
+export function pooledZeros(length: number): Uint8Array {
+  return Buffer.allocUnsafe(length).fill(0);
+}
+
 /** Shares the memory of `bytes`. */
 export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,5 +1,5 @@
 /** Divides a text into the fragments around its marks. */
-import { Buffer } from "node:buffer";
+import { pooledZeros } from "../blocks/bytes.js";
 import type { HighlightedField } from "./highlight-options.js";
 import type { Mark, Span } from "./marks.js";
 
@@ -17,8 +17,7 @@ class Boundaries {
   readonly #flags: Uint8Array;
 
   constructor(text: string, expression: RegExp) {
-    // The pool of small buffers is much faster than new memory for each text.
-    this.#flags = Buffer.allocUnsafe(text.length).fill(0);
+    this.#flags = pooledZeros(text.length);
     // No match is empty. Unlike `matchAll`, this creates no object for each one.
     for (expression.lastIndex = 0; expression.test(text);) this.#flags[expression.lastIndex] = 1;
   }

@@ -7,6 +7,7 @@ import type { Router } from "../../../../../src/node/library/routing/router.js";
 import { decodeRequest, encodeResult } from "../../../../../src/node/search/queries/messages.js";
 import {
   decodeCommand,
+  encodeReply,
   type RangesCommand,
 } from "../../../../../src/node/server/points/commands.js";
 import { isMatch } from "../../../../sim/replication/queries/plain-search.js";
@@ -64,6 +65,8 @@ function routerOf(shards: readonly ChangingShard[], seen: Line[][], dice: Dice):
     },
     searchShard: ({ indexName }, query) =>
       inTurn(indexName, (shard) => {
+        if (decodeCommand(query)?.command.is === "cancel")
+          return { result: "found", bytes: encodeReply({ kind: "done" }) } as const;
         const request = decodeRequest(query);
         if (request.fetched === undefined) seen[Number(indexName)] = shard.lines;
         return { result: "found", bytes: encodeResult(shard.primary.search(request)) } as const;
