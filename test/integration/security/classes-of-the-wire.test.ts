@@ -132,8 +132,9 @@ describe.each(listeners)("%s", (_, start) => {
       await drained(client);
     }
     await othersAreServed();
-    await collectGarbage();
-    expect(memoryBytes() - before).toBeLessThan(48 * kiB * kiB);
+    // V8 frees the buffers of one collection in the background, so one is not enough.
+    const keptBytes = (): Promise<number> => collectGarbage().then(() => memoryBytes() - before);
+    await expect.poll(keptBytes, { timeout: 5000 }).toBeLessThan(48 * kiB * kiB);
   }
 
   const times = (count: number, make: (n: number) => Buffer): Buffer =>
