@@ -200,11 +200,11 @@ export const viewsBytesMax: number = 16 * 2 ** 20;
 export const cachedBytesPerDocument = 48;
 export const searchedPartsBytesMax: number = 64 * 2 ** 20;
 /** Per node: unsealed blocks, apart from the first one of each copy, above which large copies wait. */
-export const recentBlocksCountMax = 22;
+export const recentBlocksCountMax = 36;
 /** A copy that fills each block within this time, and has had no search, seals many blocks at once. */
 export const burstBlockMsMax = 500;
 export const unsearchedMsMin = 10_000;
-export const burstBlocksCountMax = 10;
+export const burstBlocksCountMax = 22;
 /** Per node: the indexes of this many unsealed blocks fit into the memory for views. */
 export const searchedBlocksCountMax = 6;
 /** A copy without writes also seals this part of a block. */

@@ -31,6 +31,7 @@ import { GrowingMapping } from "../../../src/master/state/mappings/growing-mappi
 import { propertiesOf, toMappingTree } from "../../../src/master/state/mappings/mapping.js";
 import { parseMapping } from "../../../src/master/state/mappings/requested-mapping.js";
 import type { IndexMetadata } from "../../../src/common/model/model.js";
+import { checkAgainstSources } from "./segment-check.js";
 import { tinyBlocks } from "./tiny-blocks.js";
 import { ValueBounds } from "../../../src/node/server/sqlite/value-bounds.js";
 import { type RangesCommand, encodeReply } from "../../../src/node/server/points/commands.js";
@@ -46,6 +47,8 @@ export class LocalShard {
   sizes: BlockSizes = tinyBlocks;
   /** If false, writes do not change the mapping. */
   hasMasters = true;
+  /** If true, each new segment is compared with a build from its sources. */
+  checksBuilds = false;
   readonly #folder = mkdtempSync(join(tmpdir(), "quidditch-shard-"));
   readonly #path: string;
   readonly #storeFormat: number;
@@ -107,6 +110,9 @@ export class LocalShard {
       sizes: this.sizes,
       format,
     });
+    const segment = built?.rebuilt.segment;
+    if (segment !== undefined && this.checksBuilds)
+      checkAgainstSources(segment, this.#parsed.mapping, this.sizes);
     return () => {
       if (built !== undefined) applyRebuilt(this.#connection("writer"), built.rebuilt);
       return built?.belowNumber;

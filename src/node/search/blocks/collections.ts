@@ -8,11 +8,23 @@ export interface Cost {
 /** A list of numbers with up to 32 bits. */
 export class NumberList {
   length = 0;
-  #values = new Uint32Array(4);
+  #values: Uint32Array;
+
+  constructor(capacityCount = 4) {
+    this.#values = new Uint32Array(capacityCount);
+  }
 
   /** Shares the memory of the list. */
   get values(): Uint32Array {
     return this.#values.subarray(0, this.length);
+  }
+
+  at(at: number): number {
+    return this.#values[at] ?? 0;
+  }
+
+  set(at: number, value: number): void {
+    this.#values[at] = value;
   }
 
   push(value: number): void {

@@ -5,9 +5,10 @@ import { keyOfText } from "../fields/keys.js";
 import type { ColumnName } from "../fields/rule.js";
 import type { Receiver } from "../fields/source-walker.js";
 import type { Cost } from "./collections.js";
+import type { ColumnValues, NewSlots } from "./column-values.js";
 import type { PartCache } from "./part-cache.js";
 import { SegmentBytes } from "./segment-bytes.js";
-import { Column, type ColumnHead, ValueColumnBuilder } from "./value-column.js";
+import { Column, type ColumnHead, type ColumnUse, ValueColumnBuilder } from "./value-column.js";
 import { WordColumnBuilder } from "./word-column.js";
 import { SegmentWriter } from "./bytes.js";
 
@@ -18,6 +19,13 @@ export interface DerivedColumns {
   readonly memoryBytes: number;
 }
 
+interface Collected {
+  builder: ValueColumnBuilder | WordColumnBuilder | undefined;
+  readonly use: ColumnUse;
+  /** True while it ignores the values in sources. */
+  isCopied: boolean;
+}
+
 const bytesPerColumn = 600;
 
 export class ColumnsBuilder {
@@ -25,9 +33,7 @@ export class ColumnsBuilder {
   slot = 0;
   readonly #cost: Cost;
   readonly #isWanted: (column: ColumnName) => boolean;
-  readonly #values = new Map<string, ValueColumnBuilder>();
-  readonly #numberIds = new Set<string>();
-  readonly #words = new Map<string, WordColumnBuilder>();
+  readonly #columns = new Map<string, Collected>();
 
   constructor(cost: Cost, isWanted: (column: ColumnName) => boolean = () => true) {
     this.#cost = cost;
@@ -41,15 +47,29 @@ export class ColumnsBuilder {
     };
   }
 
-  /** Returns undefined for an empty column. */
+  /** The column ignores the values in sources, until {@link copy} gives it those. */
+  awaitCopy(name: ColumnName): void {
+    this.#collectedOf(name).isCopied = true;
+  }
+
+  copy(name: ColumnName, values: ColumnValues | undefined, newSlots: NewSlots): void {
+    const column = this.#collectedOf(name);
+    column.isCopied = false;
+    if (values === undefined) return;
+    (name.kind === "text" ? this.#wordsOf(column) : this.#valuesOf(column)).copy(values, newSlots);
+  }
+
+  /** Returns undefined for an empty column. It frees the memory of the column. */
   write(id: string, writer: SegmentWriter, slotsCount: number): ColumnHead | undefined {
-    const use = this.#numberIds.has(id) ? "numbers" : "counts";
-    return (this.#values.get(id) ?? this.#words.get(id))?.write(writer, slotsCount, use);
+    const column = this.#columns.get(id);
+    const head = column?.builder?.write(writer, slotsCount, column.use);
+    if (column !== undefined) column.builder = undefined;
+    return head;
   }
 
   inMemory(cache: PartCache, slotsCount: number): DerivedColumns {
     const writer = new SegmentWriter();
-    const ids = [...this.#values.keys(), ...this.#words.keys()];
+    const ids = [...this.#columns.keys()];
     const heads = ids.map((id) => [id, this.write(id, writer, slotsCount)] as const);
     const bytes = SegmentBytes.inMemory(cache, Buffer.from(writer.written));
     const columns = new Map<string, Column>();
@@ -58,44 +78,45 @@ export class ColumnsBuilder {
     return { columns, memoryBytes: writer.length + bytesPerColumn * columns.size };
   }
 
-  #receiverOf(indexer: Indexer): Receiver | undefined {
-    const { column, convert } = indexer;
-    const isWanted = this.#isWanted(column);
-    const listsMisfits = indexer.listsMisfits && this.#isWanted(ignoredColumn);
-    if (!isWanted && !listsMisfits) return undefined;
-    let add: ((key: string) => void) | undefined;
+  #receiverOf({ column: name, convert, analyzer, listsMisfits }: Indexer): Receiver | undefined {
+    const isListed = listsMisfits && this.#isWanted(ignoredColumn);
+    const own = this.#isWanted(name) ? this.#collectedOf(name) : undefined;
+    const ignored = isListed ? this.#collectedOf(ignoredColumn) : undefined;
+    if (own === undefined && ignored === undefined) return undefined;
+    const add = (column: Collected, key: string): void => {
+      if (analyzer === undefined) this.#valuesOf(column).add(this.slot, key);
+      else this.#wordsOf(column).add(this.slot, key, analyzer);
+    };
     return (value, source) => {
+      if (!isOpen(own) && !isOpen(ignored)) return;
       const result = convert(value, source);
       if (result === undefined) {
-        if (listsMisfits)
-          this.#valuesOf(columnIdOf(ignoredColumn)).add(this.slot, keyOfText(column.name));
-      } else if (result !== null && isWanted) {
-        add ??= this.#adderOf(indexer);
-        if (typeof result === "string") add(result);
-        else for (const key of result) add(key);
+        if (isOpen(ignored)) this.#valuesOf(ignored).add(this.slot, keyOfText(name.name));
+      } else if (result !== null && isOpen(own)) {
+        if (typeof result === "string") add(own, result);
+        else for (const key of result) add(own, key);
       }
     };
   }
 
-  #adderOf({ column, analyzer }: Indexer): (key: string) => void {
-    const id = columnIdOf(column);
-    if (analyzer === undefined) {
-      if (column.kind === "number" || column.kind === "date") this.#numberIds.add(id);
-      const values = this.#valuesOf(id);
-      return (key) => {
-        values.add(this.slot, key);
-      };
-    }
-    const words = this.#words.get(id) ?? new WordColumnBuilder(this.#cost);
-    this.#words.set(id, words);
-    return (text) => {
-      words.add(this.slot, text, analyzer);
-    };
+  #collectedOf(name: ColumnName): Collected {
+    const use = name.kind === "number" || name.kind === "date" ? "numbers" : "counts";
+    const id = columnIdOf(name);
+    const column = this.#columns.get(id) ?? { builder: undefined, use, isCopied: false };
+    this.#columns.set(id, column);
+    return column;
   }
 
-  #valuesOf(id: string): ValueColumnBuilder {
-    const values = this.#values.get(id) ?? new ValueColumnBuilder(this.#cost);
-    this.#values.set(id, values);
-    return values;
+  /** The kind in the ID of a column decides which of these two builders it has. */
+  #valuesOf(column: Collected): ValueColumnBuilder {
+    return (column.builder ??= new ValueColumnBuilder(this.#cost)) as ValueColumnBuilder;
   }
+
+  #wordsOf(column: Collected): WordColumnBuilder {
+    return (column.builder ??= new WordColumnBuilder(this.#cost)) as WordColumnBuilder;
+  }
+}
+
+function isOpen(column: Collected | undefined): column is Collected & { isCopied: false } {
+  return column !== undefined && !column.isCopied;
 }

@@ -4,6 +4,8 @@
  */
 import { afterAllKeys, type Key, type KeyRange } from "../fields/keys.js";
 import type { Span } from "./bytes.js";
+import type { KeyList } from "./key-list.js";
+import type { SegmentBytes } from "./segment-bytes.js";
 
 export interface DictionaryHead {
   readonly count: number;
@@ -36,21 +38,24 @@ export type KeyVisitor = (
 const boundLengthMax = 48;
 const foundKeysCountMax = 8;
 
-export function boundsOf(keys: readonly Key[]): Pick<DictionaryHead, "count" | "min" | "max"> {
-  const last = keys.at(-1) ?? "";
+export function boundsOf(keys: KeyList): Pick<DictionaryHead, "count" | "min" | "max"> {
+  const { count } = keys;
+  const [first, last] = count === 0 ? ["", ""] : [keys.keyAt(0), keys.keyAt(count - 1)];
   return {
-    count: keys.length,
-    min: keys[0]?.slice(0, boundLengthMax) ?? "",
+    count,
+    min: first.slice(0, boundLengthMax),
     max: last.length > boundLengthMax ? last.slice(0, boundLengthMax) + afterAllKeys : last,
   };
 }
 
 export abstract class Dictionary {
   readonly head: DictionaryHead;
+  protected readonly bytes: SegmentBytes;
   /** A search looks up each word twice: for its weight, and for its documents. */
   #found: Map<Key, DictionaryEntry | undefined> | undefined;
 
-  constructor(head: DictionaryHead) {
+  constructor(bytes: SegmentBytes, head: DictionaryHead) {
+    this.bytes = bytes;
     this.head = head;
   }
 

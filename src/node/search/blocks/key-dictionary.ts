@@ -4,7 +4,7 @@
  * so that a scan reads only keys, and each group begins with the end of its payloads.
  */
 import { type Key, numberOfKey } from "../fields/keys.js";
-import { bloomFilterOf, hashOfKey, passes } from "./bloom-filter.js";
+import { bloomFilterOf, hashesOf, hashOfKey, passes } from "./bloom-filter.js";
 import { ByteReader, type SegmentWriter, type Span, startAt } from "./bytes.js";
 import {
   boundsOf,
@@ -13,8 +13,8 @@ import {
   type DictionaryHead,
   type KeyVisitor,
 } from "./dictionary.js";
-import { alphabetOf, type GroupParts, groupWriterOf, KeyGroup } from "./key-groups.js";
-import type { SegmentBytes } from "./segment-bytes.js";
+import { alphabetOf, type Entries, groupWriterOf, KeyGroup } from "./key-groups.js";
+import { KeyList } from "./key-list.js";
 import { KeyScanner } from "./key-scanner.js";
 import { letterBitOf } from "../patterns/letters.js";
 
@@ -27,77 +27,72 @@ const filterBytesPerKey = 1.25;
  */
 export function writeDictionary(
   writer: SegmentWriter,
-  keys: readonly Key[],
+  keys: KeyList,
   writeEntry: (ordinal: number) => number,
   hasFilter = false,
 ): DictionaryHead {
   const isOld = writer.format === 2;
   const alphabet = isOld ? undefined : alphabetOf(keys);
-  const writeGroup = groupWriterOf(writer, alphabet);
-  const index = {
-    keys: new Array<Key>(),
-    numbers: new Array<number>(),
-    lengths: new Array<number>(),
-  };
-  const add = (parts: GroupParts, payloadsEnd?: number): void => {
+  const groupsCount = Math.ceil(keys.count / groupLength);
+  const [entries, index] = [entriesOf(keys, keys.count), entriesOf(new KeyList(), groupsCount)];
+  const writeKeys = groupWriterOf(writer, alphabet, entries);
+  const endOf = (group: number): number => Math.min((group + 1) * groupLength, keys.count);
+  const writeGroup = (group: number, payloadsEnd?: number): void => {
     const start = writer.length;
     if (payloadsEnd !== undefined) writer.number(payloadsEnd);
-    writeGroup(parts);
-    index.keys.push(parts.keys[0] ?? "");
-    index.numbers.push(start);
-    index.lengths.push(writer.length - start);
+    writeKeys(group * groupLength, endOf(group));
+    index.keys.addFrom(keys, group * groupLength);
+    index.numbers[group] = start;
+    index.lengths[group] = writer.length - start;
   };
-  const waiting: [GroupParts, number][] = [];
-  for (let first = 0; first < keys.length; first += groupLength) {
-    const group = keys.slice(first, first + groupLength);
-    const lengths: number[] = [];
-    const numbers = group.map((_, at) => {
+  const payloadEnds: number[] = [];
+  for (let group = 0, at = 0; group < groupsCount; group++) {
+    for (const end = endOf(group); at < end; at++) {
       const start = writer.length;
-      const number = writeEntry(first + at);
-      lengths.push(writer.length - start);
-      return number;
-    });
-    if (isOld) add({ keys: group, numbers, lengths });
-    else waiting.push([{ keys: group, numbers, lengths }, writer.length]);
+      entries.numbers[at] = writeEntry(at);
+      entries.lengths[at] = writer.length - start;
+    }
+    if (isOld) writeGroup(group);
+    else payloadEnds.push(writer.length);
   }
-  for (const group of waiting) add(...group);
+  for (const [group, end] of payloadEnds.entries()) writeGroup(group, end);
   const span = writer.spanOf(() => {
-    writeGroup(index);
+    groupWriterOf(writer, alphabet, index)(0, groupsCount);
   });
   if (isOld) return { ...boundsOf(keys), index: span };
   const writeLetters = (): void => {
-    writer.list(waiting.map(([group]) => lettersOf(group.keys)));
+    writer.list(payloadEnds.map((_, group) => lettersOf(keys, group * groupLength, endOf(group))));
   };
   const writeFilter = (): void => {
-    writer.bytes(bloomFilterOf(Uint32Array.from(keys, hashOfKey), filterBytesPerKey));
+    writer.bytes(bloomFilterOf(hashesOf(keys), filterBytesPerKey));
   };
-  const letters = waiting.length > 1 ? writer.spanOf(writeLetters) : undefined;
-  const filter = waiting.length > 1 && hasFilter ? writer.spanOf(writeFilter) : undefined;
+  const letters = groupsCount > 1 ? writer.spanOf(writeLetters) : undefined;
+  const filter = groupsCount > 1 && hasFilter ? writer.spanOf(writeFilter) : undefined;
   return { ...boundsOf(keys), index: span, kind: "keys", alphabet, letters, filter };
 }
 
-function lettersOf(keys: readonly Key[]): number {
+function entriesOf(keys: KeyList, count: number): Entries {
+  return { keys, numbers: new Uint32Array(count), lengths: new Uint32Array(count) };
+}
+
+const letterBits = new Int32Array(256).map((_, byte) => letterBitOf(byte));
+
+function lettersOf(keys: KeyList, first: number, end: number): number {
+  const { bytes } = keys;
   let letters = 0;
-  for (const key of keys)
-    for (let at = 0; at < key.length; at++) letters |= letterBitOf(key.charCodeAt(at));
+  for (let at = keys.startAt(first), last = keys.startAt(end); at < last; at++)
+    letters |= letterBits[bytes[at] ?? 0] ?? 0;
   return letters;
 }
 
 export class KeyDictionary extends Dictionary {
-  readonly #bytes: SegmentBytes;
-
-  constructor(bytes: SegmentBytes, head: DictionaryHead) {
-    super(head);
-    this.#bytes = bytes;
-  }
-
   mayHave(key: Key): boolean {
     const { filter, min, max } = this.head;
     if (key < min || key > max) return false;
     if (filter === undefined) return true;
     const copy = ({ buffer }: ByteReader): Uint8Array => new Uint8Array(buffer);
     return passes(
-      this.#bytes.decoded(filter, copy, ({ length }) => length, "guide"),
+      this.bytes.decoded(filter, copy, ({ length }) => length, "guide"),
       hashOfKey(key),
     );
   }
@@ -136,7 +131,7 @@ export class KeyDictionary extends Dictionary {
     const present = letters === 0 ? undefined : this.#letters;
     for (let first = start - (start % groupLength); first < end; first += groupLength) {
       if (((present?.[first / groupLength] ?? letters) & letters) !== letters) continue;
-      const reader = new ByteReader(this.#bytes.read(spanIn(index, first / groupLength)));
+      const reader = new ByteReader(this.bytes.read(spanIn(index, first / groupLength)));
       if (kind !== undefined) reader.number();
       scanner.scan(reader, first, Math.min(groupLength, count - first));
     }
@@ -151,12 +146,12 @@ export class KeyDictionary extends Dictionary {
     const { count, letters } = this.head;
     const decode = (reader: ByteReader): Uint32Array =>
       reader.fill(new Uint32Array(Math.ceil(count / groupLength)));
-    return letters && this.#bytes.decoded(letters, decode, ({ byteLength }) => byteLength);
+    return letters && this.bytes.decoded(letters, decode, ({ byteLength }) => byteLength);
   }
 
   get #index(): KeyGroup {
     const { count, index, alphabet } = this.head;
-    return this.#bytes.decoded(
+    return this.bytes.decoded(
       index,
       (reader) => new KeyGroup(reader, Math.ceil(count / groupLength), alphabet),
       KeyGroup.bytesOf,
@@ -171,8 +166,8 @@ export class KeyDictionary extends Dictionary {
     const span = spanIn(this.#index, at);
     const decode = (reader: ByteReader): KeyGroup =>
       new KeyGroup(reader, count, alphabet, kind === undefined ? span[0] : reader.number());
-    if (!isCached) return decode(new ByteReader(this.#bytes.read(span)));
-    return this.#bytes.decoded(span, decode, KeyGroup.bytesOf);
+    if (!isCached) return decode(new ByteReader(this.bytes.read(span)));
+    return this.bytes.decoded(span, decode, KeyGroup.bytesOf);
   }
 }
 

@@ -6,27 +6,26 @@
 import { Buffer } from "node:buffer";
 import type { Key } from "../fields/keys.js";
 import { type ByteReader, type ByteWriter, firstNotBefore, startAt, toSums } from "./bytes.js";
+import type { KeyList } from "./key-list.js";
 
 /** With more different bytes, packing saves too little. */
 const alphabetLengthMax = 64;
 
-export interface GroupParts {
-  readonly keys: readonly Key[];
-  readonly numbers: readonly number[];
-  readonly lengths: readonly number[];
+/** The lists have one item for each key. */
+export interface Entries {
+  readonly keys: KeyList;
+  readonly numbers: Uint32Array;
+  readonly lengths: Uint32Array;
 }
 
 /** Returns the different bytes of the keys, unless there are too many. */
-export function alphabetOf(keys: readonly Key[]): Key | undefined {
-  const isUsed = new Uint8Array(256);
+export function alphabetOf(keys: KeyList): Key | undefined {
+  const [{ bytes }, isUsed] = [keys, new Uint8Array(256)];
   const codes: number[] = [];
-  for (const key of keys) {
-    for (let at = 0; at < key.length; at++) {
-      const code = key.charCodeAt(at);
-      if (isUsed[code] === 0) codes.push(code);
-      isUsed[code] = 1;
-    }
-    if (codes.length > alphabetLengthMax) return undefined;
+  for (let at = 0, end = keys.startAt(keys.count); at < end; at++) {
+    const code = bytes[at] ?? 0;
+    if (isUsed[code] === 0 && codes.push(code) > alphabetLengthMax) return undefined;
+    isUsed[code] = 1;
   }
   return String.fromCharCode(...codes);
 }
@@ -35,21 +34,25 @@ export function widthOf({ length }: Key): number {
   return 32 - Math.clz32(Math.max(1, length - 1));
 }
 
+/** The returned function writes the keys from `first` up to `end`. */
 export function groupWriterOf(
   writer: ByteWriter,
   alphabet: Key | undefined,
-): (parts: GroupParts) => void {
+  { keys, numbers, lengths }: Entries,
+): (first: number, end: number) => void {
   const positions = new Uint8Array(256);
   for (let at = 0; at < (alphabet?.length ?? 0); at++)
     positions[alphabet?.charCodeAt(at) ?? 0] = at;
-  return ({ keys, numbers, lengths }) => {
-    const shared = keys.map((key, at) => (at === 0 ? 0 : sharedLength(key, keys[at - 1] ?? "")));
-    writer.list(numbers);
-    writer.list(lengths);
-    writer.list(shared);
-    writer.list(keys.map(({ length }) => length));
+  const [shared, keyLengths] = [new Uint32Array(keys.count), new Uint32Array(keys.count)];
+  return (first, end) => {
+    for (let at = first; at < end; at++) {
+      shared[at] = at === first ? 0 : sharedLengthAt(keys, at);
+      keyLengths[at] = keys.startAt(at + 1) - keys.startAt(at);
+    }
+    for (const list of [numbers, lengths, shared, keyLengths]) writer.list(list, first, end);
     const start = writer.length;
-    for (let at = 0; at < keys.length; at++) writer.key(keys[at] ?? "", shared[at]);
+    for (let at = first; at < end; at++)
+      writer.part(keys.bytes, keys.startAt(at) + (shared[at] ?? 0), keys.startAt(at + 1));
     if (alphabet === undefined) return;
     const rests = writer.written.subarray(start);
     for (let at = 0; at < rests.length; at++) rests[at] = positions[rests[at] ?? 0] ?? 0;
@@ -59,10 +62,14 @@ export function groupWriterOf(
   };
 }
 
-function sharedLength(one: Key, other: Key): number {
-  const lengthMax = Math.min(one.length, other.length);
+/** Compares a key with the one before it. */
+function sharedLengthAt(keys: KeyList, at: number): number {
+  const { bytes } = keys;
+  const before = keys.startAt(at - 1);
+  const start = keys.startAt(at);
+  const lengthMax = Math.min(start - before, keys.startAt(at + 1) - start);
   let length = 0;
-  while (length < lengthMax && one.charCodeAt(length) === other.charCodeAt(length)) length++;
+  while (length < lengthMax && bytes[before + length] === bytes[start + length]) length++;
   return length;
 }
 

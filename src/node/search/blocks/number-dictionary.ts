@@ -8,7 +8,7 @@
  * Other blocks have floats or doubles. All values are little-endian.
  */
 import { Buffer } from "node:buffer";
-import { type Key, keyOfNumber, numberOfKey } from "../fields/keys.js";
+import { type Key, keyOfNumber, numberOfBytes } from "../fields/keys.js";
 import { ByteWriter, firstNotBefore, packedBitsMax } from "./bytes.js";
 import {
   boundsOf,
@@ -17,7 +17,7 @@ import {
   type DictionaryHead,
   type KeyVisitor,
 } from "./dictionary.js";
-import type { SegmentBytes } from "./segment-bytes.js";
+import type { KeyList } from "./key-list.js";
 
 const blockBits = 7;
 const blockLength = 1 << blockBits;
@@ -27,16 +27,16 @@ const widths = { word: 32, float: 33, double: 34 } as const;
 const noEntry: DictionaryEntry = { number: 0, payload: [0, 0] };
 
 /** Returns undefined, and writes nothing, if a key needs more digits than a double has. */
-export function writeNumbers(writer: ByteWriter, keys: readonly Key[]): DictionaryHead | undefined {
-  const numbers = new Float64Array(keys.length);
-  for (let at = 0; at < keys.length; at++) {
-    const number = numberOfKey(keys[at] ?? "");
+export function writeNumbers(writer: ByteWriter, keys: KeyList): DictionaryHead | undefined {
+  const numbers = new Float64Array(keys.count);
+  for (let at = 0; at < keys.count; at++) {
+    const number = numberOfBytes(keys.bytes, keys.startAt(at), keys.startAt(at + 1));
     if (typeof number === "bigint") return undefined;
     numbers[at] = number;
   }
-  const table = Buffer.alloc(rowBytes * Math.ceil(keys.length / blockLength));
+  const table = Buffer.alloc(rowBytes * Math.ceil(keys.count / blockLength));
   const blocks = new ByteWriter();
-  for (let first = 0, row = 0; first < keys.length; first += blockLength, row += rowBytes) {
+  for (let first = 0, row = 0; first < keys.count; first += blockLength, row += rowBytes) {
     table.writeDoubleLE(numbers[first] ?? 0, row);
     table.writeUInt32LE(table.length + blocks.length, row + 12);
     const { gap, width } = writeBlock(blocks, numbers.subarray(first, first + blockLength));
@@ -98,13 +98,6 @@ function numberIn(view: DataView, ordinal: number): number {
 }
 
 export class NumberDictionary extends Dictionary {
-  readonly #bytes: SegmentBytes;
-
-  constructor(bytes: SegmentBytes, head: DictionaryHead) {
-    super(head);
-    this.#bytes = bytes;
-  }
-
   keyAt(ordinal: number): Key {
     return keyOfNumber(numberIn(this.#view, ordinal));
   }
@@ -142,7 +135,7 @@ export class NumberDictionary extends Dictionary {
   }
 
   get #view(): DataView {
-    return this.#bytes.decoded(
+    return this.bytes.decoded(
       this.head.index,
       // A part of a larger buffer would keep all of it in memory.
       ({ buffer }) => new DataView(new Uint8Array(buffer).buffer),

@@ -45,8 +45,8 @@ export class Page {
   /** Undefined if it can need the sample of its segment. */
   readonly #encoded: Buffer | undefined;
 
-  constructor(encoded: Buffer, sample?: Buffer, plain: Buffer = decompressed(encoded, sample)) {
-    const reader = new ByteReader(plain);
+  constructor(encoded: Buffer, sample?: Buffer) {
+    const reader = new ByteReader(decompressed(encoded, sample));
     const count = reader.number();
     this.#plain = reader.buffer;
     this.#encoded = sample === undefined ? encoded : undefined;

@@ -10,7 +10,10 @@ import { parsedSourceOf } from "./body.js";
 import { type Span, SegmentWriter, type SegmentFormat, ByteWriter } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { type DictionaryHead } from "./dictionary.js";
-import { FieldsBuilder, type FieldsHead } from "./fields-builder.js";
+import type { NewSlots } from "./column-values.js";
+import { type Copying, FieldsBuilder, type FieldsHead } from "./fields-builder.js";
+import type { IndexedFields } from "./indexed-fields.js";
+import { KeyList } from "./key-list.js";
 import { hashOfKey, bloomFilterOf } from "./bloom-filter.js";
 import { bytesOf, encodePage, type NumberedDocument, type Page } from "./page.js";
 import { type ColumnHead, ValueColumnBuilder } from "./value-column.js";
@@ -52,6 +55,8 @@ export interface KeptPage {
   readonly page: Page;
   /** The documents of the page that the new segment gets. */
   readonly documents: readonly NumberedDocument[];
+  /** The same object for all pages of an earlier segment. */
+  readonly indexed?: IndexedFields | undefined;
 }
 
 export interface BuildResult<Kept> {
@@ -77,6 +82,14 @@ export function buildSegment<Kept extends KeptPage>(
   return { segment: builder?.finish(), rest: undefined };
 }
 
+/** The earlier segment from which the last page came. */
+interface Origin {
+  readonly indexed: IndexedFields;
+  readonly copying: Copying;
+  readonly newSlots: NewSlots;
+  readonly firstSlot: number;
+}
+
 class SegmentBuilder {
   readonly #sizes: BlockSizes;
   readonly #cost: Cost = { bytes: 0 };
@@ -86,6 +99,7 @@ class SegmentBuilder {
   readonly #sequences = new ValueColumnBuilder(this.#cost);
   readonly #markers = new ValueColumnBuilder(this.#cost);
   readonly #idHashes = new NumberList();
+  #origin: Origin | undefined;
   readonly #numbers: number[] = [];
   readonly #pageCounts: number[] = [];
   readonly #pageLengths: number[] = [];
@@ -102,14 +116,19 @@ class SegmentBuilder {
     this.#fields = new FieldsBuilder(mapping, this.#cost, sizes.outsidePathsMax);
   }
 
-  hasSpaceFor({ documents }: KeptPage): boolean {
+  hasSpaceFor({ documents, indexed }: KeptPage): boolean {
     const { segmentSlotsMax, segmentCostBytesMax } = this.#sizes;
+    if (indexed !== this.#origin?.indexed) this.#copyColumns();
+    // The list of paths is already that of all its documents.
+    if (this.#origin?.copying.needsSources === false) return true;
     const slotsCount = this.#numbers.length + documents.length;
-    return slotsCount <= segmentSlotsMax && this.#cost.bytes <= segmentCostBytesMax;
+    const costBytes = this.#cost.bytes + this.#uncopiedBytes;
+    return slotsCount <= segmentSlotsMax && costBytes <= segmentCostBytesMax;
   }
 
-  add({ page, documents }: KeptPage): void {
+  add({ page, documents, indexed }: KeptPage): void {
     const { pageBytesTarget } = this.#sizes;
+    if (indexed !== undefined) this.#origin ??= this.#originOf(indexed);
     for (const document of documents) this.#index(document);
     if (documents.length === page.numbers.length && 2 * page.bytes >= pageBytesTarget) {
       this.#writeWaiting();
@@ -124,11 +143,12 @@ class SegmentBuilder {
   }
 
   finish(): BuiltSegment {
+    this.#copyColumns();
     this.#writeWaiting();
     const writer = this.#writer;
     const [slotsCount, sample] = [this.#numbers.length, this.#sample];
     assert(slotsCount <= slotsMax, "a slot has 16 bits");
-    const [isOld, numbers] = [writer.format === 2, this.#numbers.map(keyOfNumber)];
+    const [isOld, numbers] = [writer.format === 2, KeyList.of(this.#numbers.map(keyOfNumber))];
     const parts: SegmentHead = {
       pages: writer.spanOf(() => {
         writer.number(this.#pageCounts.length);
@@ -168,12 +188,38 @@ class SegmentBuilder {
     };
   }
 
+  #originOf(indexed: IndexedFields): Origin {
+    const { segmentSlotsMax, segmentCostBytesMax } = this.#sizes;
+    const firstSlot = this.#numbers.length;
+    const isWhole =
+      !indexed.hasGaps &&
+      firstSlot + indexed.slotsCount <= segmentSlotsMax &&
+      (firstSlot === 0 || this.#cost.bytes + indexed.costBytes <= segmentCostBytesMax);
+    const copying = this.#fields.copyFrom(indexed, isWhole);
+    const newSlots = new Int32Array(indexed.slotsCount).fill(-1);
+    return { indexed, copying, newSlots, firstSlot };
+  }
+
+  get #uncopiedBytes(): number {
+    if (this.#origin === undefined) return 0;
+    const { copying, indexed, firstSlot } = this.#origin;
+    return (copying.costBytes * (this.#numbers.length - firstSlot)) / indexed.slotsCount;
+  }
+
+  #copyColumns(): void {
+    this.#origin?.copying.finish(this.#origin.newSlots);
+    this.#origin = undefined;
+  }
+
   #index({ number, id, sequence, body }: NumberedDocument): void {
     const slot = this.#numbers.length;
     const key = keyOfText(id);
     assert(number > (this.#numbers.at(-1) ?? -1), "the numbers of a segment rise");
     this.#numbers.push(number);
-    this.#cost.bytes += 2 * (body?.length ?? 0);
+    if (this.#origin !== undefined)
+      this.#origin.newSlots[this.#origin.indexed.slotOf(number)] = slot;
+    // Sources need no memory here, but they limit the time of a rebuild.
+    this.#cost.bytes += (body?.length ?? 0) >> 2;
     this.#ids.add(slot, key);
     this.#idHashes.push(hashOfKey(key));
     this.#sequences.add(slot, keyOfNumber(sequence));
@@ -182,7 +228,7 @@ class SegmentBuilder {
   }
 
   #addBody(slot: number, body: Uint8Array): void {
-    this.#fields.add(slot, parsedSourceOf(body));
+    if (this.#origin?.copying.needsSources !== false) this.#fields.add(slot, parsedSourceOf(body));
     const missingBytes = this.#sizes.sampleBytes - this.#sourcesBytes;
     if (missingBytes > 0) this.#firstBodies.bytes(body.subarray(0, missingBytes));
     this.#sourcesBytes += body.length;
@@ -205,6 +251,7 @@ class SegmentBuilder {
 
   #writePage(encoded: Uint8Array, count: number): void {
     this.#writer.bytes(encoded);
+    this.#cost.bytes += 2 * encoded.length;
     this.#pageCounts.push(count);
     this.#pageLengths.push(encoded.length);
   }

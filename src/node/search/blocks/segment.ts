@@ -6,7 +6,7 @@ import type { SegmentFacts, SegmentHead } from "./segment-builder.js";
 import type { SegmentBytes } from "./segment-bytes.js";
 import { byteLengthOf, Column, dictionaryOf } from "./value-column.js";
 import type { Dictionary } from "./dictionary.js";
-import { decompressed, allDecompressed, plainLengthOf } from "./compression.js";
+import { decompressed } from "./compression.js";
 
 interface PageTable {
   /** For each page: the count of reads at which a hit last needed it. */
@@ -62,7 +62,11 @@ export class Segment {
   }
 
   numberAt(slot: number): number {
-    return this.#numbers.numberReader()(slot);
+    return this.numberReader()(slot);
+  }
+
+  numberReader(): (slot: number) => number {
+    return this.#numbers.numberReader();
   }
 
   slotOf(number: number): number | undefined {
@@ -83,42 +87,26 @@ export class Segment {
   }
 
   /**
-   * Returns the pages of the first slot and of some further ones. Most hits are never read again,
-   * so only a page that was needed a short time ago enters the cache.
+   * Returns the pages of the first slot and of some further ones, because a change of the segment
+   * costs more than a page. Most hits are never read again, so only a page that was needed a short
+   * time ago enters the cache.
    */
   pagesOf(slots: readonly number[]): PlacedPage[] {
-    const table = this.#pageTable;
-    const placed = (at: number, page: Page): PlacedPage => ({
-      page,
-      firstSlot: startAt(table.slotEnds, at),
-    });
-    const [cached, positions, encoded] = [
-      new Array<PlacedPage>(),
-      new Array<number>(),
-      new Array<Buffer>(),
-    ];
+    const [table, placed] = [this.#pageTable, new Array<PlacedPage>()];
     let plainBytes = 0;
     for (const at of new Set(slots.map((slot) => pageOf(table, slot)))) {
       if (plainBytes >= batchBytesTarget) break;
       const span = spanOf(table, at);
-      if (this.bytes.has(span[0]) || readsCount - (table.readAt[at] ?? 0) < recentReadsCount) {
-        const page = this.#cachedPage(span);
-        plainBytes += page.bytes;
-        cached.push(placed(at, page));
-        continue;
-      }
-      const bytes = this.bytes.read(span);
-      table.readAt[at] = ++readsCount;
-      plainBytes += plainLengthOf(bytes);
-      positions.push(at);
-      encoded.push(bytes);
+      const isRecent = readsCount - (table.readAt[at] ?? 0) < recentReadsCount;
+      const isCached = isRecent || this.bytes.has(span[0]);
+      if (!isCached) table.readAt[at] = ++readsCount;
+      const page = isCached
+        ? this.#cachedPage(span)
+        : new Page(this.bytes.read(span), this.#sample);
+      plainBytes += page.bytes;
+      placed.push({ page, firstSlot: startAt(table.slotEnds, at) });
     }
-    if (encoded.length === 0) return cached;
-    const sample = this.#sample;
-    const plain = allDecompressed(encoded, sample);
-    return cached.concat(
-      encoded.map((bytes, at) => placed(positions[at] ?? 0, new Page(bytes, sample, plain[at]))),
-    );
+    return placed;
   }
 
   /** Reads the pages from the one with this slot on, without the cache. */

@@ -1,10 +1,11 @@
 /** Compares the columns of a segment with those that a mapping would give it. */
 import { ignoredColumn, indexersOf } from "../fields/indexers.js";
 import { keyOfText } from "../fields/keys.js";
-import { hasMembers, type Mapping } from "../fields/mapping.js";
+import type { Mapping } from "../fields/mapping.js";
 import { type ColumnName, guessMarkOf, isDate } from "../fields/rule.js";
 import type { ColumnScope } from "./column-scopes.js";
 import type { StoredColumn } from "./fields-builder.js";
+import { isOutdated } from "./samples.js";
 import { pathsOf } from "./segment-paths.js";
 import type { Segment } from "./segment.js";
 import { Signatures } from "./signatures.js";
@@ -25,9 +26,8 @@ export function neededColumns(
   const signatures = new Signatures();
   for (const [path, samples] of pathsOf(segment, ranges)) {
     checkTime();
-    const wrongShape = hasMembers(mapping.fieldAt(path)) ? "whole" : "object";
     for (const [shape] of samples) {
-      if (shape === wrongShape) return undefined;
+      if (isOutdated(mapping, path, shape)) return undefined;
       if (includes(path)) signatures.add(path, shape, indexersOf(mapping, path, shape));
     }
   }
@@ -41,13 +41,13 @@ export function neededColumns(
   return needed;
 }
 
-function storedColumnOf({ bytes, head }: Segment, id: string): StoredColumn | undefined {
+export function storedColumnOf({ bytes, head }: Segment, id: string): StoredColumn | undefined {
   const entry = dictionaryOf(bytes, head.columns).find(keyOfText(id));
   return entry && (JSON.parse(bytes.read(entry.payload).toString()) as StoredColumn);
 }
 
 /** A new signature would rebuild all dates. Only a field with a misfit can lack such a time. */
-function mayLackRegions(segment: Segment, mapping: Mapping, column: ColumnName): boolean {
+export function mayLackRegions(segment: Segment, mapping: Mapping, column: ColumnName): boolean {
   const isIgnoredColumn = column.name === ignoredColumn.name;
   if (segment.head.readsRegions === true || !(isIgnoredColumn || isDate(column))) return false;
   const field = mapping.fieldAt(column.name);

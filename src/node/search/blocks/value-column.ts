@@ -17,6 +17,8 @@ import {
 } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
+import type { ColumnValues, NewSlots } from "./column-values.js";
+import type { KeyList } from "./key-list.js";
 import type { DictionaryHead, Dictionary, DictionaryEntry } from "./dictionary.js";
 import type { SegmentBytes } from "./segment-bytes.js";
 import { KeyDictionary, writeDictionary } from "./key-dictionary.js";
@@ -41,7 +43,7 @@ export interface ColumnHead {
 /** With `slots`, the number of a key is its slot. In format 3, `numbers` has no counts. */
 export type ColumnUse = "counts" | "slots" | "numbers";
 
-const bytesPerValue = 12;
+export const bytesPerValue = 12;
 /** In format 3, a key with so few documents lists them, so that a search need not read all values. */
 const listedSlotsCountMax = 16;
 
@@ -51,7 +53,7 @@ export class ValueColumnBuilder {
   readonly #slots = new NumberList();
   readonly #values = new NumberList();
   /** By code: the last slot with that key. */
-  readonly #lastSlots: number[] = [];
+  readonly #lastSlots = new NumberList();
   #lastSlot = -1;
   #documentsCount = 0;
   #hasRepeats = false;
@@ -63,12 +65,26 @@ export class ValueColumnBuilder {
 
   /** Slots must not fall. */
   add(slot: number, key: Key): void {
-    const code = this.#codes.codeOf(key);
-    if (code < this.#lastSlots.length && this.#lastSlots[code] === slot) {
+    this.#addCode(slot, this.#codes.codeOf(key));
+  }
+
+  /** The new slots must be higher than the present ones. */
+  copy({ keys, codes, slots, hasRepeats = false }: ColumnValues, newSlots: NewSlots): void {
+    const codeOf = this.#codes.translatorOf(keys);
+    for (let at = 0; at < codes.length; at++) {
+      const slot = newSlots[slots[at] ?? 0] ?? -1;
+      if (slot >= 0) this.#addCode(slot, codeOf(codes[at] ?? 0));
+    }
+    this.#hasRepeats ||= hasRepeats;
+  }
+
+  #addCode(slot: number, code: number): void {
+    const lastSlots = this.#lastSlots;
+    if (code === lastSlots.length) lastSlots.push(slot);
+    else if (lastSlots.at(code) === slot) {
       this.#hasRepeats = true;
       return;
-    }
-    this.#lastSlots[code] = slot;
+    } else lastSlots.set(code, slot);
     if (slot !== this.#lastSlot) this.#documentsCount++;
     this.#lastSlot = slot;
     this.#slots.push(slot);
@@ -86,7 +102,7 @@ export class ValueColumnBuilder {
     if (length === 0) return undefined;
     const { keys, ordinals } = this.#codes.sorted();
     const [values, slots] = [this.#values.values, this.#slots.values];
-    const entries = new Uint32Array(keys.length);
+    const entries = new Uint32Array(keys.count);
     for (let at = 0; at < length; at++) {
       const ordinal = ordinals[values[at] ?? 0] ?? 0;
       values[at] = ordinal;
@@ -107,11 +123,7 @@ export class ValueColumnBuilder {
 
   #writeKeys(
     writer: SegmentWriter,
-    {
-      keys,
-      entries,
-      slotsCount,
-    }: { keys: readonly Key[]; entries: Uint32Array; slotsCount: number },
+    { keys, entries, slotsCount }: { keys: KeyList; entries: Uint32Array; slotsCount: number },
     use: ColumnUse,
   ): DictionaryHead {
     const isNew = writer.format > 2;

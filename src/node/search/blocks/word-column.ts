@@ -3,6 +3,7 @@
  * slots, its count in each document, and the gaps between its positions there. The values of the
  * column are the lengths of the documents.
  */
+import { assertDefined } from "../../../common/base/assert.js";
 import { keyOfText } from "../fields/keys.js";
 import { fieldWordsMax } from "../limits.js";
 import type { Analyzer, OnWord } from "../words/analyzers.js";
@@ -16,11 +17,12 @@ import {
 } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
+import type { ColumnValues, NewSlots } from "./column-values.js";
 import { type DictionaryEntry } from "./dictionary.js";
 import { byteLengthOf, type Column, type ColumnHead, writeLists } from "./value-column.js";
 import { writeDictionary } from "./key-dictionary.js";
 
-const bytesPerWord = 16;
+export const bytesPerWord = 20;
 /** Only a huge gap between many values reaches this position. */
 const positionMax = 2 ** 31 - 1;
 /** As in Lucene, only the four highest bits count in the part of a length above this one. */
@@ -52,10 +54,10 @@ export class WordColumnBuilder {
   readonly #codes: Codes;
   /** For each occurrence of a word. */
   readonly #words = new NumberList();
+  readonly #wordSlots = new NumberList();
   readonly #positions = new NumberList();
   /** For each document with the field. */
   readonly #slots = new NumberList();
-  readonly #ends = new NumberList();
   readonly #lengths = new NumberList();
   /** For the present document. Words at the same position count once in its length. */
   #slot = -1;
@@ -87,8 +89,7 @@ export class WordColumnBuilder {
     const position = Math.min(this.#firstPosition + offset, positionMax);
     if (position !== this.#lastPosition) this.#length++;
     this.#lastPosition = position;
-    this.#words.push(this.#codes.codeOf(word));
-    this.#positions.push(position);
+    this.#push(this.#codes.codeOf(keyOfText(word)), this.#slot, position);
   };
 
   readonly #onFirstOccurrence: OnWord = (word, ...place) => {
@@ -97,12 +98,36 @@ export class WordColumnBuilder {
     seen.add(word);
   };
 
+  /** The new slots must be higher than the present ones. */
+  copy({ keys, codes, slots, words }: ColumnValues, newSlots: NewSlots): void {
+    const { positions, documentSlots, lengthCodes } = assertDefined(words, "a text has words");
+    this.#continueAt(-1);
+    const [codeOf, before] = [this.#codes.translatorOf(keys), this.#words.length];
+    for (let at = 0; at < codes.length; at++) {
+      const slot = newSlots[slots[at] ?? 0] ?? -1;
+      if (slot >= 0) this.#push(codeOf(codes[at] ?? 0), slot, positions[at] ?? 0);
+    }
+    for (let at = 0; at < documentSlots.length; at++) {
+      const slot = newSlots[documentSlots[at] ?? 0] ?? -1;
+      if (slot < 0) continue;
+      this.#slots.push(slot);
+      this.#lengths.push(lengthCodes[at] ?? 0);
+    }
+    this.#cost.bytes += bytesPerWord * (this.#words.length - before);
+  }
+
+  #push(code: number, slot: number, position: number): void {
+    this.#words.push(code);
+    this.#wordSlots.push(slot);
+    this.#positions.push(position);
+  }
+
   /** Returns undefined for an empty column. */
   write(writer: SegmentWriter, slotsCount: number): ColumnHead | undefined {
     this.#continueAt(-1);
     const [slots, lengths] = [this.#slots.values, this.#lengths.values];
     if (slots.length === 0) return undefined;
-    const { keys, ordinals } = this.#codes.sorted(keyOfText);
+    const { keys, ordinals } = this.#codes.sorted();
     const writeList = listWriter(writer, this.#occurrences(ordinals), slots.length);
     return {
       keys: writeDictionary(writer, keys, writeList, true),
@@ -115,7 +140,6 @@ export class WordColumnBuilder {
   #continueAt(slot: number): void {
     if (this.#slot >= 0) {
       this.#slots.push(this.#slot);
-      this.#ends.push(this.#words.length);
       this.#lengths.push(codeOfLength(this.#length));
     }
     this.#slot = slot;
@@ -129,7 +153,7 @@ export class WordColumnBuilder {
   /** A counting sort, which keeps the order of the occurrences of each word. */
   #occurrences(ordinals: Uint32Array): Occurrences {
     const [words, givenPositions] = [this.#words.values, this.#positions.values];
-    const [givenSlots, givenEnds] = [this.#slots.values, this.#ends.values];
+    const givenSlots = this.#wordSlots.values;
     const ends = new Uint32Array(ordinals.length + 1);
     for (let at = 0; at < words.length; at++) {
       const ordinal = ordinals[words[at] ?? 0] ?? 0;
@@ -138,15 +162,12 @@ export class WordColumnBuilder {
     }
     toTypedSums(ends);
     const [slots, positions] = [new Uint16Array(words.length), new Uint32Array(words.length)];
-    for (let document = 0, at = 0; document < givenSlots.length; document++) {
-      const slot = givenSlots[document] ?? 0;
-      for (const end = givenEnds[document] ?? 0; at < end; at++) {
-        const ordinal = words[at] ?? 0;
-        const to = ends[ordinal] ?? 0;
-        ends[ordinal] = to + 1;
-        slots[to] = slot;
-        positions[to] = givenPositions[at] ?? 0;
-      }
+    for (let at = 0; at < words.length; at++) {
+      const ordinal = words[at] ?? 0;
+      const to = ends[ordinal] ?? 0;
+      ends[ordinal] = to + 1;
+      slots[to] = givenSlots[at] ?? 0;
+      positions[to] = givenPositions[at] ?? 0;
     }
     return { ends, slots, positions };
   }

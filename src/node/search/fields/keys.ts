@@ -76,6 +76,17 @@ export function numberOfKey(key: Key): number | bigint {
   for (let at = 0; at < parts.byteLength; at++) {
     parts.setUint8(at, at < key.length ? key.charCodeAt(at) : 0);
   }
+  return numberOfParts();
+}
+
+/** Like {@link numberOfKey}. */
+export function numberOfBytes(bytes: Uint8Array, start: number, end: number): number | bigint {
+  for (let at = 0; at < 10; at++)
+    parts.setUint8(at, start + at < end ? (bytes[start + at] ?? 0) : 0);
+  return numberOfParts();
+}
+
+function numberOfParts(): number | bigint {
   const sign = ~(parts.getInt32(0) >> 31);
   parts.setInt32(0, parts.getInt32(0) ^ (sign | (1 << 31)));
   parts.setInt32(4, parts.getInt32(4) ^ sign);
@@ -84,16 +95,13 @@ export function numberOfKey(key: Key): number | bigint {
   return isLarge ? BigInt(value) + BigInt(parts.getUint16(8)) : value;
 }
 
-const version4 = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/;
 /** IPv4 addresses are stored as `::ffff:a.b.c.d`. */
 const version4Start = `${"\0".repeat(10)}\xff\xff`;
 
 /** Returns undefined for an invalid address. A zone such as `%eth0` is ignored. */
 export function keyOfAddress(text: string): Key | undefined {
-  const numbers = version4.exec(text)?.slice(1).map(Number);
-  if (numbers?.every((number) => number < 256) === true) {
-    return version4Start + String.fromCharCode(...numbers);
-  }
+  const short = keyOfVersion4(text);
+  if (short !== undefined) return short;
   const [, start, end = ""] = /^([\da-f:]{1,40}:)([\da-f.]{0,15})(?:%[^/]*)?$/i.exec(text) ?? [];
   if (start === undefined) return undefined;
   if (end.includes(".")) {
@@ -102,6 +110,31 @@ export function keyOfAddress(text: string): Key | undefined {
   }
   if (!ipaddr.IPv6.isValid(start + end)) return undefined;
   return String.fromCharCode(...ipaddr.IPv6.parse(start + end).toByteArray());
+}
+
+/** A part must have no leading zero. */
+function keyOfVersion4(text: string): Key | undefined {
+  let bits = 0;
+  let at = -1;
+  for (let part = 0; part < 4; part++) {
+    if (part > 0 && text.charCodeAt(at) !== 0x2e) return undefined;
+    const start = ++at;
+    let number = 0;
+    for (; at < text.length && isDigit(text.charCodeAt(at)); at++)
+      number = 10 * number + text.charCodeAt(at) - 0x30;
+    const hasLeadingZero = at > start + 1 && text.charCodeAt(start) === 0x30;
+    if (at === start || number > 255 || hasLeadingZero) return undefined;
+    bits = (bits << 8) | number;
+  }
+  if (at < text.length) return undefined;
+  return (
+    version4Start +
+    String.fromCharCode(bits >>> 24, (bits >> 16) & 255, (bits >> 8) & 255, bits & 255)
+  );
+}
+
+function isDigit(code: number): boolean {
+  return code >= 0x30 && code <= 0x39;
 }
 
 export function addressOfKey(key: Key): string {

@@ -135,7 +135,8 @@ export class Maintenance {
 
   noteBacklog(backlog: Backlog): void {
     this.#hasNewMarks ||= backlog.marksCount !== this.#backlog.marksCount;
-    const addedBlocks = backlog.recentBlocks - this.#backlog.recentBlocks;
+    // A load that has waited for a rebuild is still fast.
+    const addedBlocks = this.isBehind ? 1 : backlog.recentBlocks - this.#backlog.recentBlocks;
     this.#deps.shared.noteChange(this.#backlog.recentBlocks, backlog.recentBlocks);
     this.#backlog = backlog;
     if (addedBlocks > 0 && backlog.recentBlocks >= 1) this.#extendBurst(addedBlocks);

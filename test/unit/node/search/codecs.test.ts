@@ -1,3 +1,5 @@
+import { isIPv4 } from "node:net";
+import { zstdDecompressSync } from "node:zlib";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { parseJson } from "../../../../src/common/base/exact-number.js";
@@ -9,6 +11,9 @@ import {
   bloomFilterOf,
   passes,
 } from "../../../../src/node/search/blocks/bloom-filter.js";
+import { Codes } from "../../../../src/node/search/blocks/codes.js";
+import { contentOf, frameOf } from "../../../../src/node/search/blocks/zstd.js";
+import { KeyList } from "../../../../src/node/search/blocks/key-list.js";
 import { PartCache } from "../../../../src/node/search/blocks/part-cache.js";
 import { SegmentBytes } from "../../../../src/node/search/blocks/segment-bytes.js";
 import {
@@ -60,7 +65,7 @@ it.each(
 )("a dictionary with %i keys in format %i finds each key and gap", (length, format) => {
   const keys = Array.from({ length }, (_, at) => "\xff".repeat(at % 60) + keyOfNumber(at)).sort();
   const writer = new SegmentWriter(format);
-  const head = writeDictionary(writer, keys, (ordinal) => {
+  const head = writeDictionary(writer, KeyList.of(keys), (ordinal) => {
     writer.json(ordinal);
     return 3 * ordinal;
   });
@@ -93,7 +98,7 @@ it.each([1, 2, 3, 16, 17, 33, 64, 65])("keys of %i different bytes are read back
   const keyOf = (): string => String.fromCharCode(...some(0, 40, () => 255 - 3 * below(count)));
   const keys = [...new Set(some(300, 300, keyOf))].sort();
   const writer = new SegmentWriter();
-  const head = writeDictionary(writer, keys, () => 0);
+  const head = writeDictionary(writer, KeyList.of(keys), () => 0);
   const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
   expect(head.alphabet?.length).toBe(count > 64 ? undefined : count);
   expect(keys.map((key) => dictionary.ordinalOf(key))).toEqual([...keys.keys()]);
@@ -104,7 +109,7 @@ it.each([64, 65, 5000])("a filter passes all %i keys, and few others", (count) =
   const all = Array.from({ length: 2 * count }, (_, at) => String(1e6 + at));
   const keys = all.filter((_, at) => at % 2 === 0);
   const writer = new SegmentWriter();
-  const head = writeDictionary(writer, keys, () => 1, true);
+  const head = writeDictionary(writer, KeyList.of(keys), () => 1, true);
   const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
   expect(all.filter((key) => dictionary.find(key) !== undefined)).toEqual(keys);
   const passedCount = all.filter((key) => dictionary.mayHave(key)).length;
@@ -116,7 +121,7 @@ it("a scan for a pattern omits only groups without its letters", () => {
   const keyOf = (): string => `${below(1e6)}${below(300) === 0 ? pick(["Zap", "zap", "zip"]) : ""}`;
   const keys = [...new Set(some(5000, 5000, keyOf))].sort();
   const writer = new SegmentWriter();
-  const head = writeDictionary(writer, keys, () => 0);
+  const head = writeDictionary(writer, KeyList.of(keys), () => 0);
   const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
   const visited: string[] = [];
   const visit: KeyVisitor = (bytes, _, length) =>
@@ -136,7 +141,10 @@ it.each([1, 2, 127, 128, 129, 300])("%i numbers with gaps of each size are read 
     const numbers = [...new Set(Array.from({ length }, () => factor * next()))];
     numbers.push(...pick([[], [], [Infinity]]));
     const [keys, writer] = [numbers.map(keyOfNumber), new ByteWriter()];
-    const head = assertDefined(writeNumbers(writer, keys), "doubles have all their digits");
+    const head = assertDefined(
+      writeNumbers(writer, KeyList.of(keys)),
+      "doubles have all their digits",
+    );
     const dictionary = dictionaryOf(SegmentBytes.inMemory(new PartCache(0), writer.written), head);
     const numberAt = dictionary.numberReader();
     expect(numbers.map((_, at) => numberAt(at))).toEqual(numbers);
@@ -147,10 +155,10 @@ it.each([1, 2, 127, 128, 129, 300])("%i numbers with gaps of each size are read 
 
 it("a long with more digits than a double is not stored as a number", () => {
   const writer = new ByteWriter();
-  expect([writeNumbers(writer, [1, 2n ** 53n + 1n].map(keyOfNumber)), writer.length]).toEqual([
-    undefined,
-    0,
-  ]);
+  expect([
+    writeNumbers(writer, KeyList.of([1, 2n ** 53n + 1n].map(keyOfNumber))),
+    writer.length,
+  ]).toEqual([undefined, 0]);
 });
 
 it("the hash of a key is that of release 0.7, so that their distinct counts can be merged", () => {
@@ -174,6 +182,41 @@ it("keys sort like their numbers, and keep all digits", () => {
     const next = values[at + 1] ?? 0;
     expect(compare(keyOfNumber(value), keyOfNumber(next))).toBe(compare(value, next));
     expect(compare(numberOfKey(keyOfNumber(value)), value)).toBe(0);
+  }
+});
+
+it.each([1, 2, 3, 256])("keys of %i different bytes get codes, and are sorted", (count) => {
+  const { some, below } = diceOf(count);
+  const keyOf = (): string => String.fromCharCode(...some(0, 30, () => (255 * below(count)) % 256));
+  const [given, codes] = [some(3000, 3000, keyOf), new Codes({ bytes: 0 })];
+  const found = given.map((key) => codes.codeOf(key));
+  const { keys, ordinals } = codes.sorted();
+  expect(found.map((code) => keys.keyAt(ordinals[code] ?? 0))).toEqual(given);
+  const sorted = Array.from({ length: keys.count }, (_, at) => keys.keyAt(at));
+  expect(sorted).toEqual([...new Set(given)].sort());
+});
+
+it("only four plain numbers up to 255 are an IPv4 address", () => {
+  const { some, pick } = diceOf(1);
+  const part = (): string => pick(["0", "7", "10", "255", "255", "9", "256", "01", "", "1 ", "a"]);
+  for (const text of some(5000, 5000, () => some(3, 5, part).join("."))) {
+    const key = keyOfAddress(text);
+    expect(key && addressOfKey(key)).toBe(isIPv4(text) ? text : undefined);
+  }
+});
+
+it("a kept context of zstd gives the bytes of a new one, also after an invalid frame", () => {
+  const { some, pick, below } = diceOf(1);
+  const textOf = (): Buffer => Buffer.from(some(0, pick([9, 30_000]), () => below(99)).join());
+  const dictionaries = [undefined, Buffer.from("1,2,3,4,5,6,7,8,9"), Buffer.alloc(9000, "12,")];
+  for (let count = 0; count < 60; count++) {
+    const [text, dictionary] = [textOf(), pick(dictionaries)];
+    const frame = Buffer.from(frameOf(text, dictionary));
+    expect(zstdDecompressSync(frame, { ...(dictionary && { dictionary }) }).equals(text)).toBe(
+      true,
+    );
+    if (below(3) === 0) expect(() => contentOf(frame.subarray(1), 9, dictionary)).toThrow(/frame/i);
+    expect(contentOf(frame, text.length, dictionary).equals(text)).toBe(true);
   }
 });
 

@@ -122,9 +122,13 @@ export function describeRandomRequests(seeds: readonly number[]): void {
     const dice = diceOf(seed);
     const { old, waiting, converted } = shardsOf({});
     const created = openShard();
+    const sources = new Map<string, JsonObject>();
+    const hasFive = (line: string, name: string): boolean =>
+      [sources.get(line)?.[name]].flat().includes("5");
     for (let id = 0; id < 40; id++) {
       if (id === 20) switchFormat(converted);
       const source = sourceOf(dice);
+      sources.set(`["${id}"]`, source);
       for (const shard of [old, waiting, converted, created])
         expect(shard.write(String(id), source)).toBe("written");
     }
@@ -138,10 +142,11 @@ export function describeRandomRequests(seeds: readonly number[]): void {
       // A guess also finds the values that it coerces, such as "5" among numbers.
       const mixed = { query: leafOf(dice, mixedPools), sort: "_id" };
       // Only format 1 divides such a string into words, so that 5.5 finds "5".
-      if (/^\{"match":\{"\w+":5\.5/.test(JSON.stringify(mixed.query))) continue;
+      const [, name] = /^\{"match":\{"(\w+)":5\.5/.exec(JSON.stringify(mixed.query)) ?? [];
+      const isKept = (line: string): boolean => name === undefined || !hasFive(line, name);
       expect
         .soft(linesOf(converted.search(mixed)), JSON.stringify(mixed))
-        .toEqual(expect.arrayContaining(linesOf(old.search(mixed))));
+        .toEqual(expect.arrayContaining(linesOf(old.search(mixed)).filter(isKept)));
     }
   });
 

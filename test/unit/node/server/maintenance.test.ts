@@ -1,8 +1,9 @@
 import { setImmediate } from "node:timers/promises";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 
 import { emptyRules } from "../../../../src/node/search/fields/index-rules.js";
 import {
+  burstBlockMsMax,
   burstBlocksCountMax,
   recentBlocksCountMax,
   searchedBlocksCountMax,
@@ -45,6 +46,17 @@ it("a fast load is sealed when it fills a large segment, or when it pauses", asy
   await setImmediate();
   expect([large.blocks, paused.blocks]).toEqual([0, 2]);
   await expect.poll(() => paused.blocks, { timeout: 20_000 }).toBe(0);
+});
+
+it("a load that waits for a rebuild still fills its next segment", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const copy = new Copy().add(recentBlocksCountMax + 2);
+  vi.advanceTimersByTime(2 * burstBlockMsMax);
+  copy.add(-burstBlocksCountMax);
+  await setImmediate();
+  expect(copy.blocks).toBe(recentBlocksCountMax + 2 - burstBlocksCountMax);
+  copy.maintenance.close();
 });
 
 it("a copy with searches seals each block at once", async () => {

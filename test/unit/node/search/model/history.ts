@@ -56,6 +56,7 @@ export function checkHistory(seed: number): void {
   const scale = scales[seed % scales.length] ?? tiny;
   const shard = new LocalShard();
   shard.sizes = scale.sizes;
+  shard.checksBuilds = true;
   const history = new History(shard, diceOf(seed), scale);
   try {
     for (let step = 0; step < scale.stepsCount; step++) {
