@@ -2,7 +2,7 @@
 import { deepStrictEqual } from "node:assert";
 import { assertDefined } from "../../../src/common/base/assert.js";
 import { bufferOf } from "../../../src/node/search/blocks/bytes.js";
-import { valuesIn, wordsIn } from "../../../src/node/search/blocks/column-values.js";
+import { valuesIn, wordsIn } from "../../../src/node/search/blocks/copied-columns.js";
 import type { StoredColumn } from "../../../src/node/search/blocks/fields-builder.js";
 import { MarkedSegment } from "../../../src/node/search/blocks/marked-segment.js";
 import { PartCache } from "../../../src/node/search/blocks/part-cache.js";
@@ -30,7 +30,7 @@ export function checkAgainstSources(
   deepStrictEqual(fieldsOf(segment), fieldsOf(segmentOf(assertDefined(fresh, "it has documents"))));
 }
 
-function segmentOf(built: BuiltSegment): Segment {
+export function segmentOf(built: BuiltSegment): Segment {
   return new Segment(SegmentBytes.inMemory(new PartCache(Infinity), bufferOf(built.bytes)), built);
 }
 

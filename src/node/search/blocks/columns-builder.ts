@@ -5,7 +5,7 @@ import { keyOfText } from "../fields/keys.js";
 import type { ColumnName } from "../fields/rule.js";
 import type { Receiver } from "../fields/source-walker.js";
 import type { Cost } from "./collections.js";
-import type { ColumnValues, NewSlots } from "./column-values.js";
+import type { ColumnValues, NewSlots } from "./indexed-fields.js";
 import type { PartCache } from "./part-cache.js";
 import { SegmentBytes } from "./segment-bytes.js";
 import { Column, type ColumnHead, type ColumnUse, ValueColumnBuilder } from "./value-column.js";

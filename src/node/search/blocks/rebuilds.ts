@@ -11,7 +11,7 @@ import { Buffer } from "node:buffer";
 import { assert } from "../../../common/base/assert.js";
 import type { Mapping } from "../fields/mapping.js";
 import type { BlockSizes } from "../limits.js";
-import { indexedFieldsOf } from "./indexed-fields.js";
+import { indexedFieldsOf } from "./copied-columns.js";
 import type { BlockWriter, Root, SealedSegment } from "./layout.js";
 import type { MarkedSegment } from "./marked-segment.js";
 import type { BuiltSegment, KeptPage, BuildResult } from "./segment-builder.js";
@@ -131,12 +131,12 @@ export function uncheckedEndOf({ sealed }: ShardView, task: Task, rebuilt: Rebui
 }
 
 /** Changes nothing. */
-export function rebuild(view: ShardView, task: Task, mapping: Mapping, build: Builder): Rebuilt {
+export function rebuild(view: ShardView, task: Task, build: Builder): Rebuilt {
   const { root, sealed } = view;
   if (task.start === task.end) return seal(view, build);
   function* pages(): Generator<KeptPage & PlacedPage & { at: number; part: MarkedSegment }> {
     for (const [offset, part] of sealed.slice(task.start, task.end).entries()) {
-      const indexed = indexedFieldsOf(part, mapping);
+      const indexed = indexedFieldsOf(part);
       for (const kept of part.keptPages())
         yield { ...kept, indexed, part, at: task.start + offset };
     }

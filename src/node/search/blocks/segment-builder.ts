@@ -10,9 +10,8 @@ import { parsedSourceOf } from "./body.js";
 import { type Span, SegmentWriter, type SegmentFormat, ByteWriter } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { type DictionaryHead } from "./dictionary.js";
-import type { NewSlots } from "./column-values.js";
 import { type Copying, FieldsBuilder, type FieldsHead } from "./fields-builder.js";
-import type { IndexedFields } from "./indexed-fields.js";
+import type { IndexedFields, NewSlots } from "./indexed-fields.js";
 import { KeyList } from "./key-list.js";
 import { hashOfKey, bloomFilterOf } from "./bloom-filter.js";
 import { bytesOf, encodePage, type NumberedDocument, type Page } from "./page.js";
@@ -89,6 +88,8 @@ interface Origin {
   readonly newSlots: NewSlots;
   readonly firstSlot: number;
 }
+
+const noCopying: Copying = { costBytes: 0, needsSources: true, finish: () => undefined };
 
 class SegmentBuilder {
   readonly #sizes: BlockSizes;
@@ -191,11 +192,10 @@ class SegmentBuilder {
   #originOf(indexed: IndexedFields): Origin {
     const { segmentSlotsMax, segmentCostBytesMax } = this.#sizes;
     const firstSlot = this.#numbers.length;
-    const isWhole =
-      !indexed.hasGaps &&
-      firstSlot + indexed.slotsCount <= segmentSlotsMax &&
-      (firstSlot === 0 || this.#cost.bytes + indexed.costBytes <= segmentCostBytesMax);
-    const copying = this.#fields.copyFrom(indexed, isWhole);
+    // The cost of copied columns is known only afterwards, so all of them must fit.
+    const mayCopy = firstSlot === 0 || this.#cost.bytes + indexed.costBytes <= segmentCostBytesMax;
+    const isWhole = !indexed.hasGaps && firstSlot + indexed.slotsCount <= segmentSlotsMax;
+    const copying = mayCopy ? this.#fields.copyFrom(indexed, isWhole) : noCopying;
     const newSlots = new Int32Array(indexed.slotsCount).fill(-1);
     return { indexed, copying, newSlots, firstSlot };
   }

@@ -47,7 +47,7 @@ export function storedColumnOf({ bytes, head }: Segment, id: string): StoredColu
 }
 
 /** A new signature would rebuild all dates. Only a field with a misfit can lack such a time. */
-export function mayLackRegions(segment: Segment, mapping: Mapping, column: ColumnName): boolean {
+function mayLackRegions(segment: Segment, mapping: Mapping, column: ColumnName): boolean {
   const isIgnoredColumn = column.name === ignoredColumn.name;
   if (segment.head.readsRegions === true || !(isIgnoredColumn || isDate(column))) return false;
   const field = mapping.fieldAt(column.name);

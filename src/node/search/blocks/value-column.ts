@@ -17,7 +17,7 @@ import {
 } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
-import type { ColumnValues, NewSlots } from "./column-values.js";
+import type { ColumnValues, NewSlots } from "./indexed-fields.js";
 import type { KeyList } from "./key-list.js";
 import type { DictionaryHead, Dictionary, DictionaryEntry } from "./dictionary.js";
 import type { SegmentBytes } from "./segment-bytes.js";

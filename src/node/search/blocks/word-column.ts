@@ -17,7 +17,7 @@ import {
 } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { Codes } from "./codes.js";
-import type { ColumnValues, NewSlots } from "./column-values.js";
+import type { ColumnValues, NewSlots } from "./indexed-fields.js";
 import { type DictionaryEntry } from "./dictionary.js";
 import { byteLengthOf, type Column, type ColumnHead, writeLists } from "./value-column.js";
 import { writeDictionary } from "./key-dictionary.js";

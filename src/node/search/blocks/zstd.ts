@@ -54,6 +54,11 @@ class Contexts {
     return undefined;
   }
 
+  /** A stream can have stopped within a frame. */
+  reset(): void {
+    for (const at of this.#streams.keys()) this.#close(at);
+  }
+
   #close(at: number): void {
     this.#streams[at]?.close();
     this.#streams[at] = undefined;
@@ -77,5 +82,6 @@ export function frameOf(bytes: Uint8Array, dictionary: Buffer | undefined): Buff
 export function contentOf(frame: Buffer, length: number, dictionary: Buffer | undefined): Buffer {
   const output = Buffer.allocUnsafeSlow(length + 1);
   if (decompressors.run(frame, output, dictionary) === length) return output.subarray(0, length);
+  decompressors.reset();
   return zstdDecompressSync(frame, { ...(dictionary && { dictionary }) });
 }

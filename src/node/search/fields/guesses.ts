@@ -14,7 +14,7 @@ export interface Detected {
   readonly format?: string;
 }
 
-export const defaultKeywordLengthMax = 256;
+const defaultKeywordLengthMax = 256;
 export const defaultText: JsonObject = {
   type: "text",
   fields: { keyword: { type: "keyword", ignore_above: defaultKeywordLengthMax } },

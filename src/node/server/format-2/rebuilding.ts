@@ -77,9 +77,7 @@ export function build(
     const { view } = viewOf(connection);
     const task = taskOf(view, goal, mapping, sizes);
     if (task === undefined) return undefined;
-    const rebuilt = rebuild(view, task, mapping, (pages) =>
-      buildSegment(pages, mapping, sizes, format),
-    );
+    const rebuilt = rebuild(view, task, (pages) => buildSegment(pages, mapping, sizes, format));
     return { rebuilt, belowNumber: uncheckedEndOf(view, task, rebuilt) };
   } finally {
     forgetView(connection);
