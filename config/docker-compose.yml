@@ -1,6 +1,6 @@
 # Three masters and three data nodes: docker compose -f config/docker-compose.yml up
 # docker-compose.tls.yml adds TLS. Set BASE_IMAGE if the default base image is not available. See
-# docs/docker.md.
+# docs/install.md.
 x-image: &image
   image: quidditch-master:${QUIDDITCH_TAG:-local}
   # Only the service master-1 builds the image, because parallel builds of one image conflict.

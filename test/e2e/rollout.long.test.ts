@@ -198,7 +198,7 @@ it(
 );
 
 it(
-  "the commands in docs/rollout.md and docs/upgrade.md restart every node once, zone by zone",
+  "the commands in docs/placement.md and docs/upgrade.md restart every node once, zone by zone",
   async () => {
     // Each restarted node must catch up with documents that were written in its absence.
     beforeStart = async (nodeId) => {
@@ -209,14 +209,17 @@ it(
     const all = [0, 1, 2].map((at) => cluster.grpcAddress(at)).join(",");
     const how = { variables: { QUIDDITCH_ADMIN_ENDPOINT: all }, timeoutMs: patienceMs / 2 };
     const replaced = { "ssh {host} sudo systemctl restart quidditch-node": `${restart} {node}` };
-    const { stdout } = await runBlock("docs/rollout.md", "--dry-run", { ...how, replaced });
+    const { stdout } = await runBlock("docs/placement.md", "rollout --dry-run", {
+      ...how,
+      replaced,
+    });
     expect(stdout).toMatch(/^NODE +HOST +ZONE\nn1 .* a\nn4 .* a\nrestarted 5 of 5 data nodes\n$/);
     expect(restarted.splice(0).sort()).toEqual(nodeIds);
     const install = { "ssh {host} sudo dpkg --install quidditch-master.deb": `${restart} {node}` };
     await runBlock("docs/upgrade.md", "rollout -- ssh", { ...how, replaced: install });
     expect(restarted.splice(0).sort()).toEqual(nodeIds);
     const before = `ansible-playbook() { ${restart} \${3//,/ }; }`;
-    await runBlock("docs/rollout.md", "ansible-playbook", { ...how, before });
+    await runBlock("docs/placement.md", "ansible-playbook", { ...how, before });
     expect(restarted).toEqual(["n1", "n4", "n2", "n5", "n3"]);
     await expectOnEachCopy(cluster, { logs: written });
   },

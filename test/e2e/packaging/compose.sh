@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The cluster of docs/docker.md by a real Docker engine and today's Compose, each command as the
+# The cluster of docs/install.md by a real Docker engine and today's Compose, each command as the
 # page says it: the image is built, the leader's container is killed, data is kept, TLS follows.
 # Ends with 0 = all passed, 1 = a check failed, 77 = left out, with the reason.
 # The engine, its containers and their network are in namespaces that end with this script, so no
@@ -83,7 +83,7 @@ the_page() {
 
   export COMPOSE_FILE=config/docker-compose.yml
   check "the first start" quietly \
-    "$node" test/support/run-block.mjs docs/docker.md "index create" -- "${typed[@]}"
+    "$node" test/support/run-block.mjs docs/install.md "exec master-1" -- "${typed[@]}"
   check "is green" within 60 green 9400 6
   [ "$failed" = 0 ] || {
     docker inspect --format '{{json .State.Health}}' "$(container_of master-1)"
@@ -113,13 +113,13 @@ the_page() {
     code=$(docker inspect --format '{{.State.ExitCode}}' "$(container_of "$master")")
     check "$master has stopped with $code" [ "$code" = 0 ]
   done
-  check "is taken down" quietly "$node" test/support/run-block.mjs docs/docker.md "compose down" \
+  check "is taken down" quietly "$node" test/support/run-block.mjs docs/install.md "compose down" \
     -- "${typed[@]}" "COMPOSE_FILE=$COMPOSE_FILE"
 
   # The data of the cluster without TLS is still there.
   export COMPOSE_FILE=$COMPOSE_FILE:config/docker-compose.tls.yml
   check "starts with TLS" quietly \
-    "$node" test/support/run-block.mjs docs/docker.md "certificates:" -- "${typed[@]}"
+    "$node" test/support/run-block.mjs docs/install.md "certificates:" -- "${typed[@]}"
   scheme=https
   certificate=(--cacert quidditch-tls/ca.crt --cert quidditch-tls/tls.crt
     --key quidditch-tls/tls.key)
@@ -132,7 +132,7 @@ the_page() {
   check "starts again" quietly docker compose up --detach --wait
   check "has a new certificate then" [ "$(in_master cat $folder/tls.crt)" != "$old_certificate" ]
   check "the image is built alone" quietly \
-    "$node" test/support/run-block.mjs docs/docker.md "docker build" -- "${typed[@]}"
+    "$node" test/support/run-block.mjs docs/install.md "docker build" -- "${typed[@]}"
 }
 
 case ${1:-} in

@@ -105,7 +105,7 @@ install_cluster() {
 }
 # The machines have no curl, so the programs of this machine run in their network.
 stores_document() {
-  "$node" test/support/run-block.mjs docs/install.md "books/_doc/1" \
+  "$node" test/support/run-block.mjs docs/install.md "localhost:9200/books/_doc/1" \
     -- nsenter --target "${init_of[master-1]}" --net | grep '"result":"created"'
 }
 has_document() { # NAME
@@ -116,7 +116,7 @@ installs() {
   "$node" test/support/run-block.mjs docs/install.md "systemctl start" -- "${terminal[@]}"
 }
 forms() {
-  "$node" test/support/run-block.mjs docs/install.md "quidditch-admin status" -- "${terminal[@]}"
+  "$node" test/support/run-block.mjs docs/install.md "until quidditch-admin status" -- "${terminal[@]}"
 }
 adds_data_node() {
   "$node" test/support/run-block.mjs docs/install.md "enable --now quidditch-node" -- "${terminal[@]}"

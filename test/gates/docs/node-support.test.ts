@@ -44,17 +44,18 @@ it.each(sections)(
   },
 );
 
-it("docs/node-support.md matches the table of supported names", () => {
-  const path = join(import.meta.dirname, "../../../docs/node-support.md");
+it("docs/fields.md matches the table of supported names", () => {
+  const path = join(import.meta.dirname, "../../../docs/fields.md");
   const page = readFileSync(path, "utf8");
   const texts = sections.map(([subject, title]) => {
-    const rows = Object.entries(nodeSupport[subject]).map(
-      ([support, names]) =>
-        `- **${support.replace("IfNew", " if new")}:** \`${words(names).join("`, `")}\`\n`,
+    // docs/upgrade.md describes the converted indices that ignore the names in `obeyedIfNew`.
+    const { obeyed = "", obeyedIfNew = "", ...others } = nodeSupport[subject];
+    const rows = Object.entries({ obeyed: `${obeyed} ${obeyedIfNew}`.trim(), ...others }).map(
+      ([support, names]) => `- **${support}:** \`${words(names).join("`, `")}\`\n`,
     );
-    return `## ${title}\n\n${rows.join("")}`;
+    return `### ${title}\n\n${rows.join("")}`;
   });
-  const generated = page.slice(0, page.indexOf("## Field types")) + texts.join("\n");
+  const generated = page.slice(0, page.indexOf("### Field types")) + texts.join("\n");
   if (update === "1") writeFileSync(path, generated);
   else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
 });

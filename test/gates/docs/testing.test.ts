@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/testing.md and of the pages of its tools, with stand-ins for programs
+ * Runs the commands of .github/CONTRIBUTING.md and of the pages of its tools, with stand-ins for programs
  * that take minutes or need the network. Their scripts, flags, files and tests must exist.
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
@@ -28,7 +28,7 @@ beforeAll(async () => {
     .map((folder) => `test/${folder}/README.md`)
     .filter((page) => readFileSync(join(root, page), "utf8").includes("```sh"));
   const all = await recordCalls(["npm", "npx", "git", "sudo"], async (variables) => {
-    await runPage("docs/testing.md", { variables });
+    await runPage(".github/CONTRIBUTING.md", { variables });
     for (const page of pages) await runPage(page, { variables });
   });
   calls = all.map((call) => (call[0] === "sudo" || call[0] === "npx" ? call.slice(1) : call));
@@ -37,7 +37,7 @@ beforeAll(async () => {
 
 /** The lines of the page from one that begins with `start` to the next empty one. */
 function blockOf(start: string): readonly string[] {
-  const lines = readFileSync(join(root, "docs/testing.md"), "utf8").split("\n");
+  const lines = readFileSync(join(root, ".github/CONTRIBUTING.md"), "utf8").split("\n");
   const from = lines.findIndex((line) => line.startsWith(start));
   return lines.slice(from, lines.indexOf("", from));
 }
@@ -57,7 +57,7 @@ function runsOf(name: string): readonly (readonly string[])[] {
   return runs.map((call) => call.slice(4));
 }
 
-it("docs/testing.md runs only existing npm scripts, with valid flags", () => {
+it(".github/CONTRIBUTING.md runs only existing npm scripts, with valid flags", () => {
   const text = readFileSync(join(root, "package.json"), "utf8");
   const { scripts } = JSON.parse(text) as { readonly scripts: object };
   const named = calls.flatMap(([program, verb, name = ""]) =>
@@ -69,7 +69,7 @@ it("docs/testing.md runs only existing npm scripts, with valid flags", () => {
   for (const args of runsOf("chaos")) expect(() => parseOptions(args, 1)).not.toThrow();
 });
 
-it("docs/testing.md lists tests for each guarantee of the product", () => {
+it(".github/CONTRIBUTING.md lists tests for each guarantee of the product", () => {
   const [, ...rows] = blockOf("| claim").map((row) => row.split("|").map((cell) => cell.trim()));
   const claims = rows.slice(1).map(([, claim = "", fast = "", further = "", longer = ""]) => ({
     claim,
@@ -93,7 +93,7 @@ it("docs/testing.md lists tests for each guarantee of the product", () => {
   }
 });
 
-it("docs/testing.md names only existing files and tests", () => {
+it(".github/CONTRIBUTING.md names only existing files and tests", () => {
   const programs = calls.filter(([program]) => program === "node").map((call) => call[3] ?? "");
   expect(programs.length).toBeGreaterThan(1);
   expect(programs.filter((file) => !existsSync(join(root, file)))).toEqual([]);

@@ -1,6 +1,6 @@
 /**
  * The effect on quidditch-node, in disk format 2, of each field type, mapping parameter and index
- * setting that the masters accept. docs/node-support.md is generated from this table.
+ * setting that the masters accept. The lists in docs/fields.md are generated from this table.
  */
 import { words } from "../mappings/field-types.js";
 
