@@ -1,11 +1,15 @@
-/** Runs the procedures of docs/kubernetes*.md as written, and knows which ones have run. */
+/** Runs the procedures of the manual for Kubernetes as written, and knows which ones have run. */
 import assert from "node:assert/strict";
 
 import { blockOf, blocksOf, type Block } from "../../support/page-commands.js";
 import { run } from "./release.js";
 
 const page = "docs/kubernetes.md";
-const blocks = [...blocksOf(page), ...blocksOf("docs/kubernetes-recovery.md")];
+const blocks = [
+  ...blocksOf(page),
+  ...blocksOf("docs/kubernetes-recovery.md"),
+  ...blocksOf("docs/upgrade.md").filter(({ text }) => text.includes("helm upgrade")),
+];
 /** This Kubernetes has no registry. cluster.sh builds its image. */
 const donePlaces = new Set([placeOf(blockOf(page, "docker build"))]);
 

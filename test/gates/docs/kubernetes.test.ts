@@ -11,7 +11,7 @@ import { beforeAll, expect, it } from "vitest";
 import { parse } from "yaml";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
-import { runPage } from "../../support/page-commands.js";
+import { runBlock, runPage } from "../../support/page-commands.js";
 import { recordCalls } from "../../support/stub-programs.js";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
@@ -22,6 +22,8 @@ beforeAll(async () => {
   calls = await recordCalls(["helm", "kubectl", "docker"], async (variables) => {
     await runPage("docs/kubernetes.md", { variables });
     await runPage("docs/kubernetes-recovery.md", { variables });
+    await runBlock("docs/upgrade.md", "image.tag=", { variables });
+    await runBlock("docs/upgrade.md", "controlPlane.finishUpgrade=", { variables });
   });
   expect(calls.length).toBeGreaterThan(40);
 });
