@@ -116,7 +116,7 @@ installs() {
   "$node" test/support/run-block.mjs docs/install.md "systemctl start" -- "${terminal[@]}"
 }
 forms() {
-  "$node" test/support/run-block.mjs docs/install.md "until quidditch-admin status" -- "${terminal[@]}"
+  "$node" test/support/run-block.mjs docs/install.md "until quidditch-admin" -- "${terminal[@]}"
 }
 adds_data_node() {
   "$node" test/support/run-block.mjs docs/install.md "enable --now quidditch-node" -- "${terminal[@]}"

@@ -1,6 +1,7 @@
 /**
- * Runs the commands of .github/CONTRIBUTING.md and of the pages of its tools, with stand-ins for programs
- * that take minutes or need the network. Their scripts, flags, files and tests must exist.
+ * Runs the commands of .github/CONTRIBUTING.md and of the pages of the test tools, with stand-ins
+ * for programs that take minutes or need the network. Their scripts, flags, files and tests must
+ * exist.
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
