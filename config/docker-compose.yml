@@ -41,8 +41,9 @@ x-data-node: &data-node
     test: "[ -d /data/shards ] && [ ! -e /data/data-node.json ] || quidditch-node health"
   depends_on: [master-1, master-2, master-3]
 
-# The data nodes share a volume for snapshots. `down --volumes` deletes it, too.
-x-snapshots: &snapshots
+x-node-settings: &settings # By default, each data node would plan with a quarter of this machine.
+  QUIDDITCH_NODE_MEMORY: 1GiB
+  # The data nodes share a volume for snapshots. `down --volumes` deletes it, too.
   QUIDDITCH_NODE_PATH_REPO: /snapshots
   # For S3, mount a file with keys that the user 9300 can read, and set these:
   # QUIDDITCH_NODE_S3_KEYS_FILE: /run/secrets/s3-keys
@@ -74,19 +75,19 @@ services:
   data-1:
     <<: *data-node
     hostname: data-1
-    environment: { <<: *snapshots, QUIDDITCH_NODE_ID: data-1 }
+    environment: { <<: *settings, QUIDDITCH_NODE_ID: data-1 }
     volumes: ["data-1:/data", "snapshots:/snapshots"]
     ports: ["127.0.0.1:9200:9200"]
   data-2:
     <<: *data-node
     hostname: data-2
-    environment: { <<: *snapshots, QUIDDITCH_NODE_ID: data-2 }
+    environment: { <<: *settings, QUIDDITCH_NODE_ID: data-2 }
     volumes: ["data-2:/data", "snapshots:/snapshots"]
     ports: ["127.0.0.1:9201:9200"]
   data-3:
     <<: *data-node
     hostname: data-3
-    environment: { <<: *snapshots, QUIDDITCH_NODE_ID: data-3 }
+    environment: { <<: *settings, QUIDDITCH_NODE_ID: data-3 }
     volumes: ["data-3:/data", "snapshots:/snapshots"]
     ports: ["127.0.0.1:9202:9200"]
 

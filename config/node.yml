@@ -45,6 +45,15 @@
 # Maximum number of copies on this node; 0 means no limit.
 #max_shards: 0
 
+# Memory for which the node sizes its caches and budgets. Leave the rest to the system, which caches
+# the files. 0 means the default. Default: the limit of the cgroup, otherwise a quarter of the
+# machine and at least 1GiB.
+#memory: 8GiB
+
+# Number of cores for which the node sizes its pools of threads. Default: the number of cores, and
+# at most one for each 512MiB of memory.
+#threads: 8
+
 # Maximum speed of all recoveries that this node receives.
 #recovery_bytes_per_sec: 40MiB
 

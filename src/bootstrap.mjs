@@ -90,8 +90,17 @@ const heapFlag = "--initial-old-space-size=80";
  */
 const compilerFlag = "--no-maglev-destroy-on-background";
 const masterFlags = [heapFlag, compilerFlag];
-/** By default, the heap of a data node grows to four times its live objects under bulk requests. */
-const nodeFlags = ["--heap-growing-percent=100", compilerFlag];
+/**
+ * By default, the heap of a data node grows to four times its live objects under bulk requests. The
+ * small heaps of its threads would be collected after each few batches. V8 would also create the
+ * objects of a batch in the old generation, because they outlive one minor collection.
+ */
+const nodeFlags = [
+  "--heap-growing-percent=100",
+  "--initial-old-space-size=40",
+  "--no-allocation-site-pretenuring",
+  compilerFlag,
+];
 
 const launchers = [
   { program: "quidditch-master", main: "main.js", flags: masterFlags },

@@ -23,6 +23,7 @@ group="${root}/${prefix}$2"
 mkdir -p "$group"
 echo ${String(limitMib * 2 ** 20)} > "$group/${isVersion1 ? "memory.limit_in_bytes" : "memory.max"}"
 echo $$ > "$group/cgroup.procs"
+unset QUIDDITCH_NODE_MEMORY
 exec "${launcher}" "$@"
 `;
   writeFileSync(join(directory, "master"), script, { mode: 0o755 });

@@ -55,3 +55,18 @@ function ticksMs(process: string, positions: readonly number[]): number {
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return positions.reduce((sum, field) => sum + Number(fields[field]), 0) * msPerTick;
 }
+
+/** Milliseconds that the thread with the most written bytes has run so far. */
+export function writingThreadMs(pid: number): number {
+  const bytesOf = (thread: string): number =>
+    Number(
+      /^write_bytes: (\d+)/m.exec(
+        readFileSync(`/proc/${String(pid)}/task/${thread}/io`, "utf8"),
+      )?.[1],
+    );
+  const threads = readdirSync(`/proc/${String(pid)}/task`);
+  return threadMs(
+    pid,
+    threads.reduce((one, other) => (bytesOf(other) > bytesOf(one) ? other : one)),
+  );
+}

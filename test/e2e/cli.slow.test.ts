@@ -340,6 +340,10 @@ describe("quidditch-admin", () => {
       expect(status).toContain(
         "There is no leader: 1 of 3 voting masters answers, and 2 are needed",
       );
+      // `status` notices the lost majority before the leader steps down.
+      const steppedDown = async (): Promise<true | undefined> =>
+        (await run("member list", ["--timeout", "1s"])).exit !== 0 || undefined;
+      await eventually("the leader steps down", steppedDown, patienceMs);
       // A finished upgrade stays finished, and `import` contacts the Go master first.
       const others = /^(status|cluster|events|upgrade|import)/;
       const refusing = asking.filter((line) => !others.test(line));

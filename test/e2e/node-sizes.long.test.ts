@@ -1,9 +1,11 @@
 /** The traffic, memory and disk use of quidditch-node. */
+import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { describe, expect, it, type TestContext } from "vitest";
 
 import { logAgeMsMin, trimIntervalMs } from "../../src/node/library/replication/limits.js";
+import { copyWalBytesMax } from "../../src/node/server/limits.js";
 import { limitedProgram } from "../bench/cgroups.js";
 import { Lifetime } from "../bench/lifetime.js";
 import { send, untilReady } from "../support/node/http-requests.js";
@@ -32,7 +34,8 @@ function createBooks(cluster: ProcessCluster, replicasCount: number): Promise<vo
 }
 
 async function writeLarge(node: StartedNode, ids: readonly string[]): Promise<void> {
-  const padding = "A".repeat(largeBytes);
+  // An image has compressed bytes.
+  const padding = randomBytes((3 * largeBytes) / 4).toString("base64");
   for (let at = 0; at < ids.length; at += 16) {
     const sources = ids.slice(at, at + 16).map((id) => [id, { title: id, padding }] as const);
     await bulk(node, "books", sources);
@@ -53,7 +56,7 @@ function diskBytesMax(storedBytes: number): number {
   return (1.05 * storedBytes * 4) / 3 + 16 * mebibyte;
 }
 
-/** Adds a replica, and kills its node when it has half of the documents. */
+/** Adds a replica, and kills its node when it has about half of the bytes. */
 async function recoverWithCrash(
   context: TestContext,
   cluster: ProcessCluster,
@@ -66,22 +69,22 @@ async function recoverWithCrash(
   const startMs = performance.now();
   await send(cluster.masterHttp(), "PUT /books/_settings", { number_of_replicas: 1 });
   const hasHalf = async (): Promise<number | undefined> => {
-    const present = await metricOf(replica, "documents");
-    return present >= count / 2 ? present : undefined;
+    const present = await metricOf(replica, "disk_bytes");
+    return present >= (count * largeBytes) / 2 ? present : undefined;
   };
-  const receivedCount = await eventually("the replica has half", hasHalf, patienceMs);
+  const receivedBytes = await eventually("the replica has half", hasHalf, patienceMs);
   const seconds = (performance.now() - startMs) / 1000;
   await replica.process.kill();
-  // A slow machine only lowers this speed. The limit applies after each message of 1 MiB.
-  expect((receivedCount * largeBytes - 2 * mebibyte) / seconds).toBeLessThan(bytesPerSec);
+  // A slow machine only lowers this speed. The size includes the write-ahead log.
+  expect((receivedBytes - copyWalBytesMax) / seconds).toBeLessThan(bytesPerSec);
   replica.process.start();
   await untilReady(replica);
   await untilGreen(cluster, "books", patienceMs);
   expect(await metricOf(replica, "documents")).toBe(count);
   const sentBytes = ioBytesOf(primary, "wchar") - bytesBefore;
-  const speed = Math.round((receivedCount * largeBytes) / seconds);
+  const speed = Math.round(receivedBytes / seconds);
   await context.annotate(`sent ${sentBytes} bytes for ${count * largeBytes}, ${speed} per second`);
-  expect(sentBytes).toBeLessThan(1.3 * count * largeBytes);
+  expect(sentBytes).toBeLessThan(1.15 * (await metricOf(primary, "disk_bytes")));
 }
 
 // The tests mostly wait for the log to be trimmed.
@@ -115,7 +118,7 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
     const cluster = await startCluster(context, 1);
     await createBooks(cluster, 0);
     await writeLarge(cluster.node(), idsFrom(0, count));
-    // A snapshot is needed only after a trim. The recovery also receives all that the log has kept.
+    // The recovery also receives all that the log has kept.
     await sleep(logAgeMsMin + 2 * trimIntervalMs);
     await untilDiskBelow(cluster.node(), diskBytesMax(count * largeBytes + logBytes));
     const bytesPerSec = 20 * mebibyte;

@@ -16,7 +16,7 @@ import { largeReads, nodeLimitInputs } from "../bench/stalls/node-inputs.js";
 import { metricOf } from "../support/node/cluster-requests.js";
 import { explodingDocuments, explodingSearches } from "../support/node/exploding-searches.js";
 import {
-  type Response,
+  problemOf,
   sendTo,
   sendWithoutReading,
   callWithBytes,
@@ -45,12 +45,6 @@ afterEach(async () => {
 afterAll(() => lifetime.close());
 
 const requestsOf = (input: Input): readonly HttpRequest[] => input.requests() as HttpRequest[];
-
-function problemOf({ status, start, hasFailedPart }: Response): string[] {
-  return (status >= 200 && status < 300 && !hasFailedPart) || status === 429
-    ? []
-    : [`${status} ${start}`];
-}
 
 describe("a data node", { timeout: patienceMs }, () => {
   it("responds to each large or malformed request without an internal error", async () => {

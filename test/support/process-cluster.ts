@@ -111,7 +111,10 @@ export class ProcessCluster {
   static async start(
     mastersCount: number,
     nodesCount: number,
-    { adaptsElectionTimeout = false }: { readonly adaptsElectionTimeout?: boolean } = {},
+    {
+      adaptsElectionTimeout = false,
+      nodeFlags = [],
+    }: { readonly adaptsElectionTimeout?: boolean; readonly nodeFlags?: readonly string[] } = {},
   ): Promise<ProcessCluster> {
     const cluster = await ProcessCluster.create(mastersCount);
     if (adaptsElectionTimeout) {
@@ -121,7 +124,7 @@ export class ProcessCluster {
       cluster.startAll();
       const repositories = join(cluster.directory, "repositories");
       mkdirSync(repositories);
-      await cluster.startNodes(nodesCount, ["--path-repo", repositories]);
+      await cluster.startNodes(nodesCount, ["--path-repo", repositories, ...nodeFlags]);
     } catch (error) {
       await cluster.close();
       throw error;

@@ -73,7 +73,8 @@ export class ManagedProcess {
     const timing = isFixed ? { QUIDDITCH_RAFT_ELECTION_TIMEOUT: `${electionTimeoutMs}ms` } : {};
     const child = spawn(this.program, [...this.#args, ...extraArgs], {
       stdio: ["ignore", "pipe", stderr],
-      env: { PATH: systemPath, ...timing },
+      // The default memory of a data node depends on the machine.
+      env: { PATH: systemPath, QUIDDITCH_NODE_MEMORY: "1GiB", ...timing },
     });
     this.#child = child;
     this.#startedPrograms.add(this.program);

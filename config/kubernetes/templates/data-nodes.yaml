@@ -108,6 +108,12 @@ spec:
               value: 0.0.0.0
             {{- end }}
             {{- end }}
+            {{- if not (has "QUIDDITCH_NODE_MEMORY" $given) }}
+            - name: QUIDDITCH_NODE_MEMORY
+              valueFrom:
+                resourceFieldRef:
+                  resource: requests.memory
+            {{- end }}
             - name: QUIDDITCH_NODE_DATA_DIR
               value: /data/node
             - name: QUIDDITCH_NODE_LOG_LEVEL

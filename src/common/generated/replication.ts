@@ -16,6 +16,7 @@ import type { ExpungeCopyResponse as _quidditch_replication_ExpungeCopyResponse,
 import type { FetchRequest as _quidditch_replication_FetchRequest, FetchRequest__Output as _quidditch_replication_FetchRequest__Output } from './quidditch/replication/FetchRequest.js';
 import type { FetchResponse as _quidditch_replication_FetchResponse, FetchResponse__Output as _quidditch_replication_FetchResponse__Output } from './quidditch/replication/FetchResponse.js';
 import type { History as _quidditch_replication_History, History__Output as _quidditch_replication_History__Output } from './quidditch/replication/History.js';
+import type { ImagePart as _quidditch_replication_ImagePart, ImagePart__Output as _quidditch_replication_ImagePart__Output } from './quidditch/replication/ImagePart.js';
 import type { JoinRequest as _quidditch_replication_JoinRequest, JoinRequest__Output as _quidditch_replication_JoinRequest__Output } from './quidditch/replication/JoinRequest.js';
 import type { JoinResponse as _quidditch_replication_JoinResponse, JoinResponse__Output as _quidditch_replication_JoinResponse__Output } from './quidditch/replication/JoinResponse.js';
 import type { LogEntry as _quidditch_replication_LogEntry, LogEntry__Output as _quidditch_replication_LogEntry__Output } from './quidditch/replication/LogEntry.js';
@@ -61,6 +62,7 @@ export interface ProtoGrpcType {
       FetchRequest: MessageTypeDefinition<_quidditch_replication_FetchRequest, _quidditch_replication_FetchRequest__Output>
       FetchResponse: MessageTypeDefinition<_quidditch_replication_FetchResponse, _quidditch_replication_FetchResponse__Output>
       History: MessageTypeDefinition<_quidditch_replication_History, _quidditch_replication_History__Output>
+      ImagePart: MessageTypeDefinition<_quidditch_replication_ImagePart, _quidditch_replication_ImagePart__Output>
       JoinRequest: MessageTypeDefinition<_quidditch_replication_JoinRequest, _quidditch_replication_JoinRequest__Output>
       JoinResponse: MessageTypeDefinition<_quidditch_replication_JoinResponse, _quidditch_replication_JoinResponse__Output>
       LogEntry: MessageTypeDefinition<_quidditch_replication_LogEntry, _quidditch_replication_LogEntry__Output>

@@ -181,6 +181,12 @@ function withEnd(handle: NodeHandle, end: () => Promise<void>): NodeHandle {
   };
 }
 
+const tuningMinimums = new Map([
+  ["stallMsMax", diskCheckMs],
+  ["budgetsFactor", 0.01],
+  ["runningReadsCountMax", 1],
+]);
+
 function tuningOf(given: Partial<Tuning> = {}): Tuning {
   const tuning = { ...defaultTuning, ...given };
   for (const [name, value] of Object.entries(tuning)) {
@@ -188,7 +194,7 @@ function tuningOf(given: Partial<Tuning> = {}): Tuning {
     const isBounded = name === "batchBytesTarget" || name === "repairBytesMax";
     const [min, max] = isBounded
       ? [1, defaultTuning[name]]
-      : [name === "stallMsMax" ? diskCheckMs : 0, Infinity];
+      : [tuningMinimums.get(name) ?? 0, Infinity];
     if (value >= min && value <= max) continue;
     const text = `tuning.${name} is ${value}; use a number from ${min} to ${max}`;
     throw new FatalError(exitCode.config, text);

@@ -39,8 +39,35 @@ export interface StoreBatch {
   readonly removedIds: readonly string[];
   /** Each replaces the document with its ID, even a newer one. An ID can occur several times. */
   readonly documents: readonly StoredDocument[];
+  /**
+   * Only for a store with an `imageKind`, in a batch without other changes. Each batch without a
+   * part, and each first part, discards the earlier parts of an incomplete image.
+   */
+  readonly imagePart?: ReceivedPart;
   /** Replaces the result of {@link ShardStore.progress}. */
   readonly progress: string;
+}
+
+/** The store stays empty until the last part. Then it has the documents and the log of the image. */
+export interface ReceivedPart {
+  readonly bytes: Uint8Array;
+  readonly isFirst: boolean;
+  readonly isLast: boolean;
+}
+
+/** The documents, markers and log records of a store at one moment, in a form of the engine. */
+export interface StoreImage {
+  /** An estimate for all parts. */
+  readonly totalBytes: number;
+  /** The first cursor is empty. Until `release`, each cursor can be read again. */
+  read(cursor: string, bytesTarget: number): Promise<ImagePage>;
+  release(): void;
+}
+
+export interface ImagePage {
+  readonly bytes: Uint8Array;
+  /** Not empty. Undefined after the last part. */
+  readonly cursor: string | undefined;
 }
 
 export interface StoreSizes {
@@ -84,6 +111,13 @@ export interface ShardStore {
    * policy takes its last snapshot again if an unchanged store has repeated a document.
    */
   scanStored?(cursor: string, bytesTarget: number): Promise<StoredPage>;
+  /** The kind of image that this store can receive. Undefined if it has documents or records. */
+  readonly imageKind?: string | undefined;
+  /**
+   * Returns undefined if the store has no images of this kind. No batch runs during this call, and
+   * none removes a log record of the image before its release.
+   */
+  pinImage?(kind: string): Promise<StoreImage | undefined>;
   /** Returns the records after a position in order, and stops like {@link scan}. */
   readLog(afterPosition: number, bytesTarget: number): Promise<readonly LogRecord[]>;
   /** Returns the log records that have one of these request IDs, in any order. */
@@ -173,6 +207,15 @@ export interface Prepare {
   (proposal: Proposal): Prepared;
   /** If it returns a promise, that result counts. Use it for work that would block the event loop. */
   readonly inBackground?: (proposal: Proposal) => Promise<Prepared> | undefined;
+  /** See {@link PreparedSources.rules}. */
+  readonly rules?: unknown;
+}
+
+export interface PreparedSources {
+  /** The results count only in a batch whose {@link Prepare} has the same value. */
+  readonly rules: unknown;
+  /** For each source: the result for a whole document, or undefined to leave it to `Prepare`. */
+  readonly results: readonly (Prepared | undefined)[];
 }
 
 /** Reports damage that an open store has found outside a call, as in a background check. */
@@ -203,6 +246,14 @@ export interface Engine {
    * is the source, and updates replace it.
    */
   preparerOf?(index: IndexIdentity): Promise<Prepare>;
+  /**
+   * Prepares the whole documents of a request in other threads, while it waits for its batch. The
+   * library can drop the result, and call again. An error or undefined leaves them to `Prepare`.
+   */
+  prepareAll?(
+    index: IndexIdentity,
+    sources: readonly Uint8Array[],
+  ): Promise<PreparedSources> | undefined;
   /**
    * Called each second while a call for the store in this folder runs. Returns false if that call
    * waits for a disk that makes no progress. The copy fails if this lasts for `tuning.stallMsMax`.

@@ -58,6 +58,11 @@ export interface BlockSizes {
   readonly mergedSegmentsCount: number;
   /** Number of paths outside the mapping that get stored columns in one segment. */
   readonly outsidePathsMax: number;
+  /** Number of values in the layouts that one segment or draft learns. 0 for none. */
+  readonly layoutStepsMax: number;
+  /** Fewer documents get no draft, and neither do those that need more estimated memory. */
+  readonly draftDocumentsMin: number;
+  readonly draftCostBytesMax: number;
 }
 
 export const defaultBlockSizes: BlockSizes = {
@@ -69,4 +74,7 @@ export const defaultBlockSizes: BlockSizes = {
   segmentCostBytesMax: 112 * 2 ** 20,
   mergedSegmentsCount: 16,
   outsidePathsMax: 100,
+  layoutStepsMax: 2000,
+  draftDocumentsMin: 64,
+  draftCostBytesMax: 12 * 2 ** 20,
 };

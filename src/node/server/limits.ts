@@ -1,4 +1,4 @@
-/** Limits of `quidditch-node`. */
+/** Limits of `quidditch-node`. sizing.ts adapts those for memory and threads to the machine. */
 
 export const sourceBytesMax: number = 4 * 2 ** 20;
 /** Maximum nesting of objects and arrays in a source. */
@@ -155,8 +155,15 @@ export const droppedStatementsLengthMax = 200_000;
 /** Sizes above which the write-ahead log of a copy, or the largest one of the node, is reset. */
 export const copyWalBytesMax: number = 24 * 2 ** 20;
 export const nodeWalBytesMax: number = 128 * 2 ** 20;
-/** In a cgroup with less memory, the next four limits shrink in proportion. */
+/** The setting `memory` for which the limits in this file apply, and its minimum. */
 export const plannedMemoryBytes: number = 2 ** 30;
+export const memoryBytesMin: number = 2 ** 28;
+/** The memory that each of the default `threads` needs. */
+export const memoryBytesPerThread: number = 2 ** 29;
+/** Caches get half of the memory, minus this size for each thread that searches. */
+export const threadWorkBytes: number = 192 * 2 ** 20;
+/** The collections of a larger heap would delay searches. */
+export const threadCacheBytesMax: number = 2 ** 30;
 /** Per thread: growth of its memory after which it collects its garbage. */
 export const threadGarbageBytesMax: number = 32 * 2 ** 20;
 /** The main thread has more objects, so it does that only above this resident memory. */
@@ -199,7 +206,7 @@ export const viewsBytesMax: number = 16 * 2 ** 20;
 /** A thread that searches many documents keeps more decoded parts. */
 export const cachedBytesPerDocument = 48;
 export const searchedPartsBytesMax: number = 64 * 2 ** 20;
-/** Per node: unsealed blocks, apart from the first one of each copy, above which large copies wait. */
+/** Per builder: unsealed blocks, apart from the first one of each copy, above which large copies wait. */
 export const recentBlocksCountMax = 36;
 /** A copy that fills each block within this time, and has had no search, seals many blocks at once. */
 export const burstBlockMsMax = 500;
@@ -213,6 +220,14 @@ export const quietBlocksCountMin: number = 1 / 32;
 export const rebuildTurnMsMax = 5000;
 /** A document of this size is checked in another thread. */
 export const backgroundSourceBytesMin: number = 2 ** 16;
+/** More sources of one request are split between threads. */
+export const draftSourcesBytesMax: number = 2 ** 20;
+/** Calls with at least the first size send their bytes through a buffer with the second one. */
+export const sharedMessageBytesMin: number = 2 ** 15;
+export const sharedBufferBytes: number = 5 * 2 ** 20;
+export const sharedBuffersPerThreadCount = 3;
+/** Joining larger results of slices would block the main thread. */
+export const slicedResultBytesMax: number = 2 ** 19;
 /** Disk space that a rebuild of segments leaves free. */
 export const rebuildReserveBytes: number = 2 ** 20;
 /** Bounds of the disk space that a conversion leaves free. */

@@ -3,6 +3,7 @@ import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom
 
 import type { AssembledNode } from "../library/assembly.js";
 import type { StoredCopy } from "../library/replication/stored-copy.js";
+import { ownSizing } from "./sizing.js";
 
 export interface NodeMetrics {
   readonly registry: Registry;
@@ -77,6 +78,10 @@ function addGauges(registry: Registry, deps: MetricsDeps): void {
   value("documents", "Documents in all copies", () => sum((copy) => copy.documentsCount));
   value("disk_bytes", "Size of all copies", () => sum((copy) => copy.diskBytes));
   value("http_body_bytes", "Memory that running requests hold", deps.heldBytes);
+  value("memory_bytes", "The setting memory", () => ownSizing().memoryBytes);
+  value("threads", "The setting threads", () => ownSizing().threadsCount);
+  const pools = gauge("pool_threads", "Size of each pool of threads", () => undefined, ["pool"]);
+  for (const [pool, count] of Object.entries(ownSizing().pools)) pools.set({ pool }, count);
   const files = security?.own?.files;
   if (files === undefined) return;
   const help = "Time until the certificate of this node expires";

@@ -7,6 +7,7 @@ import { nodeClock as clock } from "../library/async.js";
 import type { DataCalls } from "../library/network/calls.js";
 import { addTaskService } from "../library/network/task-service.js";
 import { openFilesMax } from "../library/open-files.js";
+import type { Tuning } from "../library/replication/limits.js";
 import { oldStateText } from "../library/routing/routing.js";
 import { Tasks } from "./changes/tasks.js";
 import { ClientAccess } from "./cluster/client-access.js";
@@ -22,6 +23,7 @@ import { createMetrics } from "./metrics.js";
 import { IndexNames } from "./requests/index-names.js";
 import { MemoryBudget } from "./requests/memory-budget.js";
 import { ReadAhead } from "./scrolls/read-ahead.js";
+import { ownSizing } from "./sizing.js";
 import { createSqliteEngine } from "./sqlite/engine.js";
 
 export interface RunningNode {
@@ -65,7 +67,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     openFilesMax: () => openFilesMax("copies"),
   });
   const node = await assembleNode(
-    { ...config.node, engine, logger: log, onFatal },
+    { ...config.node, tuning: tuningOf(config), engine, logger: log, onFatal },
     {
       plainRoles: config.plainRoles,
       servesStreams: true,
@@ -104,6 +106,11 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
       await stopNode();
     },
   };
+}
+
+function tuningOf({ node }: NodeConfig): Partial<Tuning> {
+  const { share, pools } = ownSizing();
+  return { ...node.tuning, budgetsFactor: share, runningReadsCountMax: pools.searcher + 1 };
 }
 
 function hasFileCalls(): boolean {

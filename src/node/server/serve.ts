@@ -11,7 +11,8 @@ import * as signals from "../../common/host/signals.js";
 import type { LoadedConfig } from "./config/node-config.js";
 import { garbageCheckMs, stopMsMax } from "./limits.js";
 import { startQuidditchNode } from "./node.js";
-import { limitMainGarbage } from "./sqlite/garbage.js";
+import { ownSizing, useResources } from "./sizing.js";
+import { collectAfterStart, limitMainGarbage } from "./sqlite/garbage.js";
 
 export async function serve({ config, warnings, configFile }: LoadedConfig): Promise<never> {
   const { nodeId, version } = config.node;
@@ -32,14 +33,21 @@ export async function serve({ config, warnings, configFile }: LoadedConfig): Pro
       log.warn({ event: "notify-failed", reason }, "cannot send a message to systemd");
     },
   });
+  useResources(config.resources);
   const starting = startQuidditchNode(config, { log, onFatal }).catch(onFatal);
   signals.listenForReload(() => {
     starting.then((node) => node.reloadCertificates()).catch(onFatal);
   });
   setInterval(limitMainGarbage, garbageCheckMs).unref();
   const node = await starting;
+  collectAfterStart();
   const { address, httpPort } = node;
-  log.info({ event: "started", version, address, httpPort, configFile }, "The node has started");
+  const { memoryBytes, threadsCount: threads, pools } = ownSizing();
+  const sizes = { memoryBytes, threads, pools };
+  log.info(
+    { event: "started", version, address, httpPort, configFile, ...sizes },
+    "The node has started",
+  );
   await notifier.ready();
   log.info({ event: "stopping", signal: await stopSignal }, "The node is stopping");
   await notifier.stopping();

@@ -299,6 +299,8 @@ function childrenOf(placement: Placement, { configFile, tls }: ChildrenOptions):
         ...["--grpc-port", String(grpcPort)],
         // With a simulated disk, the allocation does not depend on the free space of this machine.
         ...(httpPort === undefined ? ["--disk-bytes", "100gb"] : ["--http-port", String(httpPort)]),
+        // By default, each node would plan with a quarter of this machine.
+        ...(httpPort === undefined ? [] : ["--memory", "1GiB"]),
         ...["--master", plan.masters.map(addressOf).join(",")],
       ]),
     ),

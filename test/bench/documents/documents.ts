@@ -8,10 +8,12 @@ import { benchLargeShard } from "./large-shard.js";
 import { benchPauses } from "./pauses.js";
 import { benchReplicated } from "./replicated.js";
 import { benchSnapshots } from "./snapshots.js";
+import { benchLoads } from "./week/loads.js";
 import { benchWeek } from "./week/week.js";
 
 const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
   week: benchWeek,
+  loads: benchLoads,
   replicated: benchReplicated,
   logs: (run) => benchLargeShard(run, logLines),
   text: (run) => benchLargeShard(run, packageTexts()),

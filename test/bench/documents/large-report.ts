@@ -39,7 +39,7 @@ export class LargeReport {
     const ratio = ratioOf(values);
     const row = [
       title,
-      ...values.map((value) => value.toFixed(value < 100 ? 2 : 0)),
+      ...this.#names.map((_, at) => values[at]?.toFixed(values[at] < 100 ? 2 : 0) ?? ""),
       Number.isNaN(ratio) ? "" : ratio.toFixed(2),
     ];
     this.#rows.push(row);
@@ -89,6 +89,13 @@ export class LargeReport {
     const share = (values[0] ?? NaN) / (limit.of[0] ?? NaN);
     const bar = `${this.#title}: ${title}: at most ${limit.max}x ${limit.name}`;
     this.#verdicts.push({ bar, measured: `${share.toPrecision(3)}x`, met: share <= limit.max });
+  }
+
+  /** Adds a row with a percentage that only quidditch-node has. */
+  addPercent(title: string, percent: number, max: number): void {
+    this.add(`${title}, %`, [percent]);
+    const bar = `${this.#title}: ${title}: at most ${max} %`;
+    this.#verdicts.push({ bar, measured: `${percent.toFixed(1)} %`, met: percent <= max });
   }
 
   #judge(title: string, ratio: number, target: number): void {

@@ -29,9 +29,10 @@ const pauseMsMax = 650;
 export async function startSystems(
   { lifetime, only, say }: Run,
   nodesCount: 1 | 2 | 3,
+  nodeFlags: readonly string[] = [],
 ): Promise<System[]> {
   say("starting the clusters");
-  const cluster = await ProcessCluster.start(nodesCount === 3 ? 3 : 1, nodesCount);
+  const cluster = await ProcessCluster.start(nodesCount === 3 ? 3 : 1, nodesCount, { nodeFlags });
   closeAtEnd(lifetime, cluster);
   const own = { name: "quidditch", nodes: cluster.nodes, masters: cluster.masters };
   const peer = only === undefined ? await startOpenSearch(lifetime, nodesCount) : undefined;

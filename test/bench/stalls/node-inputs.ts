@@ -57,9 +57,19 @@ export function generatedNodeInputs(): readonly Input[] {
   }));
 }
 
-const documentBytes = limits.sourceBytesMax - 100;
-/** So many documents of `documentBytes` fit into a bulk request, and into a response. */
-const largeCount = Math.floor(limits.bulkBytesMax / limits.sourceBytesMax) - 1;
+/** The limits that depend on the memory of a node. */
+export interface Sizes {
+  readonly documentBytes: number;
+  /** So many documents of `documentBytes` fit into a bulk request, and into a response. */
+  readonly largeCount: number;
+  readonly itemsCount: number;
+}
+
+const fullSizes: Sizes = {
+  documentBytes: limits.sourceBytesMax - 100,
+  largeCount: Math.floor(limits.bulkBytesMax / limits.sourceBytesMax) - 1,
+  itemsCount: limits.bulkItemsMax,
+};
 /** The letter outside Latin-1 doubles the size of the text in memory. */
 const padded = (bytes: number): string => `{"padding":"€${" ".repeat(bytes - 20)}"}`;
 const raw = (text: string): EncodedBody => new EncodedBody("json", Buffer.from(text));
@@ -76,12 +86,12 @@ export const largeIndexShardsCount = 12;
 export const numberField = "mapped_number";
 
 /** Stores `count` documents of the maximum size. The reads at the limits need them. */
-export function largeDocuments(): HttpRequest {
+export function largeDocuments({ documentBytes, largeCount }: Sizes = fullSizes): HttpRequest {
   return bulk(largeIndex, largeCount, (at) => indexed(word(at), padded(documentBytes)));
 }
 
 /** Each has a response with large documents. */
-export function largeReads(): Record<string, () => HttpRequest> {
+export function largeReads({ largeCount }: Sizes = fullSizes): Record<string, () => HttpRequest> {
   return {
     "the largest document": () => ({ method: "GET", path: `/${largeIndex}/_doc/${word(0)}` }),
     "the largest _mget": () => post(`/${largeIndex}/_mget`, { ids: listOf(largeCount, word) }),
@@ -89,7 +99,7 @@ export function largeReads(): Record<string, () => HttpRequest> {
   };
 }
 
-const documents: Readonly<Record<string, () => object>> = {
+const documentsOf = ({ documentBytes }: Sizes): Record<string, () => object> => ({
   numbers: () => ({ a: itemsWithin(documentBytes, () => 1) }),
   strings: () => ({ a: itemsWithin(documentBytes, word) }),
   objects: () => ({ a: itemsWithin(documentBytes, () => ({})) }),
@@ -112,27 +122,27 @@ const documents: Readonly<Record<string, () => object>> = {
   levels: () => {
     const deep = nested(
       limits.sourceLevelsMax - 3,
-      listOf(400_000, () => 1),
+      listOf(Math.floor(documentBytes / 10), () => 1),
       (a) => ({ a }),
     );
     return deep as object;
   },
-};
+});
 
-const writes: Readonly<Record<string, () => HttpRequest>> = {
-  "the largest bulk request": largeDocuments,
-  "the most actions": () => bulk(scratch, limits.bulkItemsMax, () => '{"index":{}}\n{}\n'),
+const writesOf = (sizes: Sizes): Record<string, () => HttpRequest> => ({
+  "the largest bulk request": () => largeDocuments(sizes),
+  "the most actions": () => bulk(scratch, sizes.itemsCount, () => '{"index":{}}\n{}\n'),
   "the most actions with the most bytes": () =>
-    bulk(scratch, limits.bulkItemsMax, (at) => indexed(word(at), padded(490))),
+    bulk(scratch, sizes.itemsCount, (at) => indexed(word(at), padded(490))),
   "the most invalid actions with long IDs": () =>
-    bulk(scratch, limits.bulkItemsMax, (at) => indexed(word(at).padEnd(490, "x"), "{")),
+    bulk(scratch, sizes.itemsCount, (at) => indexed(word(at).padEnd(490, "x"), "{")),
   "the longest action lines": () =>
     bulk(scratch, 6000, () => `${'{"delete":{"_id":"a"}}'.padEnd(limits.actionBytesMax)}\n`),
   "the largest updates": () =>
-    bulk(largeIndex, largeCount, (at) => {
-      return `{"update":{"_id":"${word(at)}"}}\n{"doc":${padded(documentBytes - 10)}}\n`;
+    bulk(largeIndex, sizes.largeCount, (at) => {
+      return `{"update":{"_id":"${word(at)}"}}\n{"doc":${padded(sizes.documentBytes - 10)}}\n`;
     }),
-};
+});
 
 const searches: Readonly<Record<string, () => HttpRequest>> = {
   "the most hits": () => post(`/${scratch}/_search`, { size: searchLimits.hitsMax, sort: "_id" }),
@@ -160,20 +170,21 @@ export const formatQueries: readonly string[] = [
 ];
 
 /** A node must accept these, or respond with 429. They must be sent in this order. */
-export function nodeLimitInputs(): readonly Input[] {
+export function nodeLimitInputs(sizes: Sizes = fullSizes): readonly Input[] {
   const inputOf = (name: string, requests: () => readonly HttpRequest[]): Input => {
     return { target: "limits", name, isChange: true, isValid: true, requests };
   };
   const formatted = (request: HttpRequest): HttpRequest[] =>
     formatQueries.map((text) => ({ ...request, path: `${request.path}?${text}` }));
   return [
-    ...Object.entries({ ...writes, ...largeReads(), ...searches }).map(([name, build]) =>
-      inputOf(name, () => {
-        const request = build();
-        return [request, ...formatted(request)];
-      }),
+    ...Object.entries({ ...writesOf(sizes), ...largeReads(sizes), ...searches }).map(
+      ([name, build]) =>
+        inputOf(name, () => {
+          const request = build();
+          return [request, ...formatted(request)];
+        }),
     ),
-    ...Object.entries(documents).map(([name, build]) =>
+    ...Object.entries(documentsOf(sizes)).map(([name, build]) =>
       inputOf(`a document with the most ${name}`, () => {
         const id = encodeURIComponent(name);
         const path = `/${scratch}/_doc/${id}`;

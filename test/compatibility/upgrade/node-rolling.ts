@@ -17,6 +17,7 @@ import { featureVersions } from "../../../src/master/state/versions.js";
 import { MasterClient } from "../../support/master-client.js";
 import { finishUpgrade, untilFormat2 } from "../../support/node/cluster-requests.js";
 import { ProcessCluster } from "../../support/process-cluster.js";
+import { send } from "../../support/node/http-requests.js";
 import {
   eventually,
   freePorts,
@@ -137,7 +138,11 @@ async function rollThrough(
   }
   if (keys !== undefined) {
     await finishUpgrade(cluster);
-    await exchangeAll(masterProgram);
+    for (const node of nodes) {
+      await exchange(node, masterProgram);
+      await renewReplicas(cluster);
+    }
+    say("empty copies have recovered between nodes of both builds");
     await keys.requireFound(cluster.node());
     say("both builds find each document by keys outside its mapping");
   } else if (name === "quidditch-node") {
@@ -245,4 +250,12 @@ function registrationsOf(node: ManagedProcess): number {
 
 function countsOf({ indicesCount, documentsCount }: Writers): string {
   return `${String(documentsCount)} documents were acknowledged in ${String(indicesCount)} indices`;
+}
+
+/** Each node gets empty copies from both others. Only two nodes with format 3 can use an image. */
+async function renewReplicas(cluster: ProcessCluster): Promise<void> {
+  for (const count of [0, nodeIds.length - 1, 1]) {
+    await send(cluster.node(), "PUT /_all/_settings", { number_of_replicas: count });
+    await untilGreen(cluster);
+  }
 }

@@ -37,6 +37,20 @@ export async function createOnce(
   return outcome.kind === "answered" && outcome.output.kind === "created";
 }
 
+/** Sets a number of replicas above 0, and records the outcome. */
+export async function setReplicasOnce(
+  address: string,
+  { recorder, name }: { readonly recorder: Recorder; readonly name: string },
+  { mark, replicasCount }: { readonly mark: string; readonly replicasCount: number },
+): Promise<void> {
+  const client = new MasterClient(address);
+  const input = { kind: "update", name, mark } as const;
+  const calledAt = recorder.now();
+  const outcome = await call(client, input, replicasCount);
+  client.close();
+  recorder.record({ client: 0, calledAt, input }, outcome);
+}
+
 /** Deletes an index and records the outcome. */
 export async function deleteOnce(
   address: string,
@@ -111,7 +125,8 @@ async function send(
       return { kind: "created", version: answer.version, uuid };
     }
     case "update": {
-      const settings = { custom: { [markSetting]: input.mark } };
+      const replicas = replicasCount > 0 && { number_of_replicas: replicasCount };
+      const settings = { custom: { [markSetting]: input.mark }, ...replicas };
       const expected = input.expectedVersion;
       const answer = await unary<UpdateIndexSettingsResponse__Output>((deadline, callback) => {
         const request = { index_name: input.name, settings };

@@ -18,7 +18,7 @@ import type { DocumentAnswer, DocumentCall } from "../../sim/replication/documen
 import { JsonClient } from "../../support/node/json-client.js";
 import { storedContents } from "../../support/node/stored-contents.js";
 import { eventually } from "../../support/processes.js";
-import { createOnce } from "./calls.js";
+import { createOnce, setReplicasOnce } from "./calls.js";
 import { type ChaosCluster, grpcAddress } from "./cluster.js";
 import type { ChaosDataNodes } from "./data-nodes.js";
 import { answerOf, type DocumentBody, requestOf } from "./document-calls.js";
@@ -92,7 +92,12 @@ export class HttpDocuments {
       }
     };
     const clients = Array.from({ length: httpClientsCount }, runClient);
-    await Promise.all([...clients, this.#transfers.run(stop), this.#rewrite(stop)]);
+    await Promise.all([
+      ...clients,
+      this.#transfers.run(stop),
+      this.#rewrite(stop),
+      this.#addCopies(stop),
+    ]);
   }
 
   /** Each write has a new key, so these requests rewrite and search segments with many keys. */
@@ -106,6 +111,22 @@ export class HttpDocuments {
           this.#findings.add(`a node responded to ${line} with ${JSON.stringify(response)}`);
       }
     }
+  }
+
+  /** Each further replica is an empty copy, which receives an image during the faults. */
+  async #addCopies(stop: AbortSignal): Promise<void> {
+    for (let round = 1; !stop.aborted; round++) {
+      await wait(rewritePauseMs);
+      const { cluster, recorder } = this.#deps;
+      const change = { mark: `round-${round}`, replicasCount: indices.paired + (round % 2) };
+      const { place } = this.#anyOf(cluster.members);
+      await setReplicasOnce(grpcAddress(place), { recorder, name: "paired" }, change);
+    }
+  }
+
+  get #imagesCount(): number {
+    const { nodes } = this.#deps;
+    return nodes.all.reduce((sum, node) => sum + nodes.countInLog(node, "image-received"), 0);
   }
 
   async #countInAllFields(): Promise<number | undefined> {
@@ -143,7 +164,7 @@ export class HttpDocuments {
   summary(): string {
     const results = ["created", "updated", "deleted", "conflict", "found", "missing", undefined];
     const counts = results.map((one) => `${String(this.#countOf(one))} ${one ?? "unknown"}`);
-    const sealed = `${String(this.#sealedCopiesCount)} copies have sealed segments`;
+    const sealed = `${String(this.#sealedCopiesCount)} copies have sealed segments; ${String(this.#imagesCount)} images`;
     const documents = `documents: ${counts.join(", ")}; ${this.#verdict}; ${sealed}`;
     return `${documents}\n${this.#transfers.summary()}`;
   }
@@ -170,6 +191,7 @@ export class HttpDocuments {
       ({ folder, hasStore }) => hasStore && hasSealed(folder),
     ).length;
     if (this.#sealedCopiesCount === 0) problems.push("no copy has sealed a segment");
+    if (this.#imagesCount === 0) problems.push("no copy has received an image");
     let storedCount = 0;
     for (const shard of shards) {
       const copies = shard.started.map((nodeId) =>

@@ -60,7 +60,12 @@ export class LifecycleScene extends Site<LifecycleConfig> {
       const onUnmarked = (): void => {
         this.findings.add("directory mark", `${node.nodeId} writes format 2 without it`);
       };
-      node.format2 = { fieldOf: () => ["guessed", "long"], conversionMs: 50, onUnmarked };
+      node.format2 = {
+        fieldOf: () => ["guessed", "long"],
+        conversionMs: 50,
+        onUnmarked,
+        hasImages: true,
+      };
       checkStoreRecords(this, node);
     }
   }

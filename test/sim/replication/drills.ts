@@ -47,7 +47,11 @@ export const drills: Readonly<Record<string, Drill>> = {
 };
 
 /** They run in this order in each new cluster with format 2. Its copies must be equal after each. */
-export const snapshotDrills: Readonly<Record<string, Drill>> = { outdatedCopy, emptyCopy };
+export const snapshotDrills: Readonly<Record<string, Drill>> = {
+  outdatedCopy,
+  emptyCopy,
+  interruptedCopy,
+};
 
 /** They run if the clients send the state of a replica with each read. */
 export const ownReplicaDrills: Readonly<Record<string, Drill>> = { outdatedRead };
@@ -97,6 +101,23 @@ async function outdatedCopy(scene: Scene): Promise<void> {
 
 /** Documents change after the first page of a snapshot. */
 async function emptyCopy(scene: Scene): Promise<void> {
+  await beginEmptyCopy(scene);
+  await routerOf(scene, "empty").write(indexName, manyWrites("kept"));
+}
+
+/** The primary restarts after the first page, and has changed the documents of that page. */
+async function interruptedCopy(scene: Scene): Promise<void> {
+  await routerOf(scene, "first").write(indexName, manyWrites("twice"));
+  await beginEmptyCopy(scene);
+  const node = nodeOf(scene, "primary");
+  node.refusedMethod = "Fetch";
+  await routerOf(scene, "second").write(indexName, manyWrites("twice").reverse());
+  node.refusedMethod = undefined;
+  node.crash("process");
+  scene.start(node);
+}
+
+async function beginEmptyCopy(scene: Scene): Promise<void> {
   const setReplicas = (numberOfReplicas: number): Promise<boolean> =>
     scene.propose({ kind: "index.settings", name: indexName, patch: { numberOfReplicas } });
   const replicasCount = scene.index.settings.numberOfReplicas;
@@ -105,7 +126,6 @@ async function emptyCopy(scene: Scene): Promise<void> {
   const begun = new Promise<void>((resolve) => scene.traps.set("recovery: snapshot", resolve));
   await setReplicas(replicasCount);
   await Promise.race([begun, scene.wait(10_000)]);
-  await routerOf(scene, "empty").write(indexName, manyWrites("kept"));
 }
 
 function manyWrites(name: string): Operation[] {

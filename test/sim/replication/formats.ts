@@ -28,6 +28,8 @@ export const requiredOfFormats: readonly string[] = [
   "older node",
   "format 3",
   "recovery: later stored page",
+  "recovery: later image part",
+  "recovery: damaged image part",
   "log: conversion-failed",
 ];
 
@@ -164,6 +166,7 @@ export class Formats {
       fieldOf,
       onUnmarked,
       onFormat3,
+      hasImages: chance(this.#random, 0.75),
       conversionMs: pick(this.#random, [50, 2000, 12_000]),
     };
   }

@@ -16,7 +16,10 @@ interface Observer {
   note(text: string): void;
 }
 
+const damagedPartsInterval = 11;
+
 export function watchNodes(scene: Observer): Pick<LibraryNodeOptions, "logger" | "onResponse"> {
+  let partsCount = 0;
   return {
     logger: loggerOf(scene, ""),
     onResponse: ({ nodeId }, method, request, response) => {
@@ -25,6 +28,14 @@ export function watchNodes(scene: Observer): Pick<LibraryNodeOptions, "logger" |
       scene.coverage.count(event);
       if (event === "recovery: snapshot" && (request as Request<"Fetch">).stored_cursor) {
         scene.coverage.count("recovery: later stored page");
+      }
+      const image = method === "Fetch" ? (response as Response<"Fetch">).image : null;
+      if (image?.is_first === false) scene.coverage.count("recovery: later image part");
+      if (image !== null && ++partsCount % damagedPartsInterval === 0) {
+        scene.coverage.count("recovery: damaged image part");
+        // The first digit is usually that of a sequence number.
+        const at = image.bytes.toString("latin1").search(/(?<=:)\d/);
+        if (at >= 0) image.bytes[at] = image.bytes[at] === 0x31 ? 0x32 : 0x31;
       }
       if (!event.startsWith("recovery: ")) scene.note(`  ${nodeId}: ${event}`);
       const trap = scene.traps.get(event);
@@ -64,7 +75,7 @@ function eventOf(method: string, request: object, response: object): string | un
     return isServed && (request as Request<"Write">).is_retry ? "write: repeated" : undefined;
   }
   if (method !== "Fetch") return method === "Join" ? "joined" : undefined;
-  const { repair, documents } = response as Response<"Fetch">;
+  const { repair, documents, image } = response as Response<"Fetch">;
   if (repair !== null) return "recovery: repair";
-  return documents.length > 0 ? "recovery: snapshot" : "recovery: entries";
+  return documents.length > 0 || image !== null ? "recovery: snapshot" : "recovery: entries";
 }

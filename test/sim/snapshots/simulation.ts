@@ -166,6 +166,7 @@ async function convert({ random }: Stage, site: Site): Promise<void> {
   for (const node of site.nodes) {
     await site.wait(random.below(4000));
     node.format2 = {
+      hasImages: true,
       fieldOf: (body) => [`g${body.length % 3}`, "long"],
       conversionMs: pick(random, [50, 3000]),
       onUnmarked: () => {

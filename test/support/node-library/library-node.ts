@@ -80,6 +80,8 @@ export interface Format2Options {
   readonly onUnmarked: () => void;
   /** Called when the engine may write bytes that release 0.7 cannot read. */
   readonly onFormat3?: () => void;
+  /** If true, the engine has images from then on. */
+  readonly hasImages?: boolean;
 }
 
 export interface SnapshotOptions {
@@ -242,7 +244,7 @@ export class LibraryNode {
       processUuid: `${nodeId}-${this.#startsCount}`,
       engine: {
         ...createMemoryEngine({ files, stores, wait, extraBytes, format2, points, onBatch }),
-        ...(this.preparerOf && { preparerOf: this.preparerOf }),
+        ...(this.preparerOf && { preparerOf: this.preparerOf, prepareAll: () => undefined }),
       },
       view,
       servesStreams: this.servesStreams,
@@ -305,7 +307,9 @@ export class LibraryNode {
   }
 
   #format2Deps(options: Format2Options, view: SimulatedView, clock: Clock): Format2Deps {
+    let hasFormat3 = false;
     return {
+      hasImages: () => hasFormat3 && options.hasImages === true,
       fieldsOf: ({ name }, body) =>
         lackedFields(view.indices.get(name), options.fieldOf(Buffer.from(body).toString())),
       convert: async () => {
@@ -316,7 +320,10 @@ export class LibraryNode {
       onFormat2: () => {
         if (!this.isMarked) options.onUnmarked();
       },
-      onFormat3: () => options.onFormat3?.(),
+      onFormat3: () => {
+        hasFormat3 = true;
+        options.onFormat3?.();
+      },
     };
   }
 

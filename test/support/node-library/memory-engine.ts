@@ -11,8 +11,8 @@ import {
   DamagedStoreError,
   type EmptyStore,
   type Engine,
-  type LogRecord,
   type Prepare,
+  type PreparedSources,
   type ShardStore,
   type StoreBatch,
   type StoredDocument,
@@ -25,11 +25,16 @@ import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node/l
 import { compareIds } from "../../../src/node/library/replication/shard-log.js";
 import { decodeCommand } from "../../../src/node/server/points/commands.js";
 import { type MemoryPointsDeps, memoryPointsOf } from "./memory-points.js";
+import {
+  applyImagePart,
+  type ImagedStore,
+  isUnused,
+  memoryImageKind,
+  pinImage,
+} from "./memory-images.js";
 import { MemoryPhases } from "./memory-phases.js";
 
-export interface MemoryStore {
-  readonly documents: Map<string, StoredDocument>;
-  log: LogRecord[];
+export interface MemoryStore extends ImagedStore {
   /** Text from the last batch, in which src/node/library records its replication progress. */
   progress: string;
   /** If true, all reads and writes throw a DamagedStoreError. */
@@ -48,6 +53,8 @@ export interface Format2Deps {
   /** Called before the engine writes files of format 2. */
   readonly onFormat2: () => void;
   readonly onFormat3?: () => void;
+  /** True if the stores send and receive images. */
+  readonly hasImages?: () => boolean;
   /** Called before an empty store gets its files. */
   readonly onCreatingFiles?: () => void;
 }
@@ -88,11 +95,21 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
     });
   const openEmpty: Engine["openEmpty"] = (folder, _onDamage, context) =>
     openEmptyStore(deps, folder, context);
+  const prepareAll = async (
+    index: IndexIdentity,
+    sources: readonly Uint8Array[],
+  ): Promise<PreparedSources> => {
+    const prepare = await preparerOf(index);
+    await deps.wait?.("read");
+    const results = sources.map((source) => prepare({ id: "", source, mergeInto: undefined }));
+    return { rules: prepare.rules, results };
+  };
   const { onFormat3 } = format2;
   return {
     ...engine,
     formatMax: 2,
     preparerOf,
+    prepareAll: (index, sources) => (sources.length > 1 ? prepareAll(index, sources) : undefined),
     openEmpty,
     ...(onFormat3 && { useFormat3: onFormat3 }),
   };
@@ -169,6 +186,7 @@ function asShardStore(
     await wait?.("read");
     return value;
   };
+  const hasImages = (): boolean => store.format === 2 && format2?.hasImages?.() === true;
   const readAll = (): Promise<StoredDocument[]> =>
     readFromDisk(() => [...store.documents.values()]);
   const points = deps.points && memoryPointsOf(deps.points, readAll);
@@ -226,6 +244,11 @@ function asShardStore(
     get hasPoints() {
       return points?.isEmpty === false;
     },
+    get imageKind() {
+      return hasImages() && isUnused(store) ? memoryImageKind : undefined;
+    },
+    pinImage: async () =>
+      hasImages() ? readFromDisk(() => pinImage(store, readFromDisk)) : undefined,
     get format() {
       return store.format ?? 1;
     },
@@ -287,6 +310,7 @@ function storedPageOf(store: MemoryStore, cursor: string, bytesTarget: number): 
 }
 
 function applyBatch(store: MemoryStore, batch: StoreBatch): void {
+  applyImagePart(store, batch.imagePart);
   // The defaults drop nothing.
   const { dropLogAfter = Infinity, dropLogThrough = -1, dropMarkersThrough = -1 } = batch;
   store.log = store.log.filter(

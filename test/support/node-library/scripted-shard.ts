@@ -5,7 +5,7 @@
 import { assert, assertDefined } from "../../../src/common/base/assert.js";
 import type { Documents, Operation, Outcome } from "../../../src/node/library/documents.js";
 import { defaultTuning, type Tuning } from "../../../src/node/library/replication/limits.js";
-import type { Response } from "../../../src/node/library/replication/messages.js";
+import type { ImagePart, Response } from "../../../src/node/library/replication/messages.js";
 import { Router } from "../../../src/node/library/routing/router.js";
 import { primaryOf } from "../../../src/common/model/model.js";
 import { featureVersionMax } from "../../../src/master/state/versions.js";
@@ -37,12 +37,17 @@ export class ScriptedShard {
     documentsCount: 0,
   };
 
+  /** The parts of images that they have fetched. */
+  readonly imageParts: ImagePart[] = [];
+
   private constructor(cluster: DevNodeCluster, nodesCount: number, tuning: Tuning) {
     this.cluster = cluster;
     const onResponse: LibraryNodeOptions["onResponse"] = (_node, method, _request, response) => {
       if (method !== "Fetch") return;
       this.fetched.entriesCount += (response as Response<"Fetch">).entries.length;
       this.fetched.documentsCount += (response as Response<"Fetch">).documents.length;
+      const { image } = response as Response<"Fetch">;
+      if (image !== null) this.imageParts.push(image);
     };
     const options = { tuning, diskMsMax: 1, onResponse };
     this.nodes = Array.from({ length: nodesCount }, () => new LibraryNode(cluster, options));

@@ -1,8 +1,15 @@
 /** Several shards in the calling thread, whose aggregations are merged as on a node. */
 import type { JsonObject } from "../../../src/common/base/canonical-json.js";
 import { parseJson } from "../../../src/common/base/exact-number.js";
+import type { Slice } from "../../../src/node/search/aggregations/evaluate.js";
+import { decodeResult, encodeResult } from "../../../src/node/search/queries/messages.js";
+import type { RouteDeps } from "../../../src/node/server/http/route.js";
+import { searchInSlices } from "../../../src/node/server/sqlite/slices.js";
 import { RequestError } from "../../../src/node/search/request-error.js";
-import { aggregationsTextOf } from "../../../src/node/server/http/search-aggregations.js";
+import {
+  aggregationsTextOf,
+  withAggregationLimits,
+} from "../../../src/node/server/http/search-aggregations.js";
 import { searchOptionsOf } from "../../../src/node/server/http/search-options.js";
 import { LocalShard, storedMapping } from "./local-shard.js";
 
@@ -43,6 +50,30 @@ export class LocalIndex {
     const deps = { clock: { monotonicMs: () => 0 } };
     const text = await aggregationsTextOf({ summaries }, options, () => undefined, deps);
     return parseJson(text ?? "{}") as JsonObject;
+  }
+
+  /** For the first shard. Returns the total, the aggregations, and true if slices have computed them. */
+  async aggregateInSlices(
+    body: JsonObject,
+    count: number,
+    between?: () => void,
+  ): Promise<unknown[]> {
+    const given = searchOptionsOf({ body: { size: 0, ...body }, query: {} });
+    const options = withAggregationLimits(given, { view: { settings: {} } } as RouteDeps);
+    const request = { ...options.shardRequest, shardsCount: 1, indexName: "i" };
+    const slices: (Slice | undefined)[] = [];
+    const search = (slice?: Slice): Promise<Uint8Array> => {
+      if (slices.push(slice) === 2) between?.();
+      return Promise.resolve(
+        encodeResult(this.shardOf(0).search(request, `thread ${slice?.position ?? 0}`, slice)),
+      );
+    };
+    const result = decodeResult(await (count === 1 ? search() : searchInSlices(count, search)));
+    if (result.kind !== "hits") return [result.reason];
+    const summaries = [result.summaries ?? ""];
+    const deps = { clock: { monotonicMs: () => 0 } };
+    const text = await aggregationsTextOf({ summaries }, options, () => undefined, deps);
+    return [result.total, text, summaries[0]?.startsWith("[")];
   }
 
   remove(): void {

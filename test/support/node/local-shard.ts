@@ -6,6 +6,8 @@ import { join } from "node:path";
 import type { JsonObject } from "../../../src/common/base/canonical-json.js";
 import { runToEnd } from "../../../src/common/base/steps.js";
 import type { NewField, StoreBatch, StoredDocument } from "../../../src/node/library/engine.js";
+import type { DraftedBatch } from "../../../src/node/search/blocks/batches.js";
+import type { Slice } from "../../../src/node/search/aggregations/evaluate.js";
 import { emptyRules, type IndexRules } from "../../../src/node/search/fields/index-rules.js";
 import type { BlockSizes } from "../../../src/node/search/limits.js";
 import {
@@ -20,6 +22,11 @@ import { Connection } from "../../../src/node/server/database/connection.js";
 import { monotonicMs } from "../../../src/node/server/database/deadline.js";
 import { createIfMissing, databaseNameOf } from "../../../src/node/server/database/files.js";
 import { indexAll } from "../../../src/node/server/format-1/writing.js";
+import {
+  planImage,
+  readImagePart,
+  type ReadPart,
+} from "../../../src/node/server/format-2/images.js";
 import { newFields, bounds } from "../../../src/node/server/format-2/reading.js";
 import { build, type Goal } from "../../../src/node/server/format-2/rebuilding.js";
 import { forgetView } from "../../../src/node/server/format-2/views.js";
@@ -91,10 +98,27 @@ export class LocalShard {
     this.apply({ documents: [{ id, body: undefined, sequence, term: 1, version: 1 }] });
   }
 
-  apply(changes: Partial<StoreBatch>): void {
+  apply(changes: Partial<DraftedBatch>): void {
     const batch = { log: [], removedIds: [], documents: [], progress: "", ...changes };
     formatAt(this.#path).apply(this.#connection("writer"), batch, this.sizes);
     if (this.#storeFormat === 1) indexAll(this.#connection("writer"));
+  }
+
+  /** Continues with a new copy, which has received an image of this one. */
+  moveByImage(bytesTarget: number): void {
+    const source = this.#connection("writer");
+    const plan = planImage(source);
+    const parts: Uint8Array[] = [];
+    for (let cursor: string | undefined = ""; cursor !== undefined;) {
+      const read: ReadPart = readImagePart(source, plan, cursor, bytesTarget);
+      parts.push(read.part);
+      cursor = read.cursor;
+    }
+    this.restart();
+    rmSync(this.#path);
+    createIfMissing(this.#path, formatAt(this.#path).schema);
+    for (const [at, bytes] of parts.entries())
+      this.apply({ imagePart: { bytes, isFirst: at === 0, isLast: at === parts.length - 1 } });
   }
 
   /** Adds the fields of the stored documents to the mapping. */
@@ -132,7 +156,7 @@ export class LocalShard {
   }
 
   /** Each searcher has its own connection, like a thread. */
-  search(given: Partial<ShardRequest>, searcher = "searcher"): ShardResult {
+  search(given: Partial<ShardRequest>, searcher = "searcher", slice?: Slice): ShardResult {
     const request = decodeRequest(encodeRequest({ size: 1000, includesSources: false, ...given }));
     const untilMs = monotonicMs() + (request.timeoutMs ?? Infinity);
     const options = {
@@ -140,6 +164,7 @@ export class LocalShard {
       sizes: this.sizes,
       includesUnindexed: false,
       storeId: this.#storeId,
+      ...(slice && { slice }),
     };
     try {
       const connection = this.#connection(searcher);

@@ -25,7 +25,12 @@ export function checkAgainstSources(
 ): void {
   const segment = segmentOf(built);
   const pages = new MarkedSegment(segment).keptPages();
-  const unlimited = { ...sizes, segmentSlotsMax: Infinity, segmentCostBytesMax: Infinity };
+  const unlimited = {
+    ...sizes,
+    segmentSlotsMax: Infinity,
+    segmentCostBytesMax: Infinity,
+    layoutStepsMax: 0,
+  };
   const fresh = buildSegment(pages, mapping, unlimited, built.format ?? 2).segment;
   deepStrictEqual(fieldsOf(segment), fieldsOf(segmentOf(assertDefined(fresh, "it has documents"))));
 }

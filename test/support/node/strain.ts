@@ -19,7 +19,6 @@ import { send, untilReady } from "./http-requests.js";
 import { ProcessCluster, type StartedNode } from "../process-cluster.js";
 import { nodeProgram } from "../processes.js";
 
-const capMib = 1024;
 const responseMsMax = 600_000;
 
 export interface Response {
@@ -31,13 +30,17 @@ export interface Response {
 }
 
 /** Only root can enforce the cap. {@link nodeProblemsOf} also compares the peak memory with it. */
-export async function startWithMemoryCap(lifetime: Lifetime): Promise<ProcessCluster> {
+export async function startWithMemoryCap(
+  lifetime: Lifetime,
+  capMib = 1024,
+): Promise<ProcessCluster> {
   const isRoot = process.getuid?.() === 0;
   const program = isRoot ? limitedProgram(lifetime, capMib, nodeProgram) : nodeProgram;
+  const flags = isRoot ? [] : ["--memory", `${capMib}MiB`];
   const cluster = await ProcessCluster.start(1, 0);
   lifetime.add({ close: () => cluster.close() });
   cluster.nodeProgram = program;
-  await untilReady(await cluster.launch("n1"));
+  await untilReady(await cluster.launch("n1", flags));
   const persistent = { "cluster.routing.rebalance.enable": "none" };
   await send(cluster.masterHttp(), "PUT /_cluster/settings", { persistent });
   for (const name of [largeIndex, scratch]) {
@@ -45,7 +48,7 @@ export async function startWithMemoryCap(lifetime: Lifetime): Promise<ProcessClu
     const mappings = { properties: { [numberField]: { type: "long" } } };
     await cluster.createIndex(name, { settings, mappings });
   }
-  await untilReady(await cluster.launch("n2"));
+  await untilReady(await cluster.launch("n2", flags));
   await send(cluster.node(), "PUT /_all/_settings", { number_of_replicas: 1 });
   for (const name of [largeIndex, scratch]) await untilGreen(cluster, name);
   return cluster;
@@ -55,7 +58,11 @@ export async function startWithMemoryCap(lifetime: Lifetime): Promise<ProcessClu
  * Lists the nodes that have exited, turned offline, lost a copy, or exceeded the cap.
  * @param history Result of {@link historyOf} before the first request.
  */
-export async function nodeProblemsOf(cluster: ProcessCluster, history: string): Promise<string[]> {
+export async function nodeProblemsOf(
+  cluster: ProcessCluster,
+  history: string,
+  capMib = 1024,
+): Promise<string[]> {
   const { nodes } = cluster;
   const exited = nodes.filter(({ process }) => !process.isRunning);
   if (exited.length > 0) return exited.map((node) => `exited: ${node.process.log().slice(-900)}`);
@@ -146,4 +153,11 @@ export function sendWithoutReading({ url }: StartedNode, request: HttpRequest, c
   socket.on("error", () => undefined);
   socket.write(`${head.join("\r\n")}\r\n\r\n${bytes.toString()}`.repeat(count));
   return socket;
+}
+
+/** Status 429 is no problem. */
+export function problemOf({ status, start, hasFailedPart }: Response): string[] {
+  return (status >= 200 && status < 300 && !hasFailedPart) || status === 429
+    ? []
+    : [`${status} ${start}`];
 }

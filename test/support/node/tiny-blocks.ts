@@ -10,4 +10,7 @@ export const tinyBlocks: BlockSizes = {
   segmentCostBytesMax: 2 ** 20,
   mergedSegmentsCount: 3,
   outsidePathsMax: 100,
+  layoutStepsMax: 200,
+  draftDocumentsMin: 2,
+  draftCostBytesMax: 2 ** 19,
 };

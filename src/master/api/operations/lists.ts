@@ -273,8 +273,6 @@ export function listRecoveries(
     if (recoveries.length >= countMax || incoming.size === 0) continue;
     for (const { indexName, shard, copy } of incomingCopies(incoming, nodeId, view)) {
       const key = shardKey(indexName, shard.number);
-      const done = leaderQueries.recoveredBytes(nodeId, { key, allocationId: copy.allocationId });
-      const total = leaderStats.shardBytes(key);
       const leaving = shard.copies.find((one) => one.slot === copy.relocatesSlot);
       recoveries.push({
         index_name: indexName,
@@ -285,8 +283,12 @@ export function listRecoveries(
         target_node: nodeId,
         moves_from: leaving?.nodeId ?? "",
         since_ms: copy.sinceMs,
-        ...(done === undefined ? {} : { bytes_done: done }),
-        ...(total === 0 ? {} : { bytes_total: total }),
+        ...bytesOfRecovery(
+          nodeId,
+          { key, allocationId: copy.allocationId },
+          leaderQueries,
+          leaderStats.shardBytes(key),
+        ),
       });
     }
   }
@@ -457,4 +459,21 @@ function cursorOf(token: string): number {
   const cursor = /^m[1-9]\d{0,14}$/.test(token) ? Number(token.slice(1)) : 0;
   if (cursor > 0) return cursor;
   throw invalidPageToken({ field: "page_token" });
+}
+
+/** A copy that receives an image knows its size. For any other, the size of its files counts. */
+function bytesOfRecovery(
+  nodeId: string,
+  copy: { readonly key: string; readonly allocationId: string },
+  queries: AllocationDeps["leaderQueries"],
+  shardBytes: number,
+): { bytes_done?: number; bytes_total?: number } {
+  const held = queries.reportedCopies(nodeId, copy.key);
+  const image = held?.find(({ allocationId }) => allocationId === copy.allocationId);
+  const done = image?.restoredBytes ?? queries.recoveredBytes(nodeId, copy);
+  const total = image?.restoreTotalBytes ?? shardBytes;
+  return {
+    ...(done !== undefined && { bytes_done: done }),
+    ...(total > 0 && { bytes_total: total }),
+  };
 }

@@ -166,6 +166,7 @@ function createRequest(shardRequest: CreateCopyRequest, order: ShardOrder): Crea
     ...(shardRequest.formats && {
       allowed_disk_format: shardRequest.formats.allowed,
       index_disk_format: shardRequest.formats.ofIndex,
+      ...(shardRequest.formats.allowsFormat3 === true && { allows_disk_format_3: true }),
     }),
   };
 }

@@ -149,7 +149,9 @@ export interface CreateCopyRequest extends ShardRequestBase {
   /** Only for a node with a storage engine. */
   readonly storedIndex?: StoredIndex | undefined;
   /** Disk formats for new files, and of the index. Undefined if both are 1. */
-  readonly formats?: { readonly allowed: number; readonly ofIndex: number } | undefined;
+  readonly formats?:
+    | { readonly allowed: number; readonly ofIndex: number; readonly allowsFormat3?: true }
+    | undefined;
 }
 
 /** Replaces the record of the index that a copy stores. */

@@ -9,6 +9,7 @@
  * cannot copy them.
  */
 import { assertDefined } from "../../../common/base/assert.js";
+import { featureVersions } from "../../state/versions.js";
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
 import { type StoredIndex, storedVersionOf } from "../../state/encoding/stored-index.js";
 import { shardRefOf, versionedRefOf } from "../../state/indices/shard-copies.js";
@@ -401,7 +402,8 @@ function formatsFor(
   { formats }: IndexRecord,
 ): CreateCopyRequest["formats"] {
   if (formats === undefined && !mayUseFormat2(state, node)) return undefined;
-  return { allowed: 2, ofIndex: formats?.current ?? 1 };
+  const allowsFormat3 = state.featureVersion >= featureVersions.diskFormat3;
+  return { allowed: 2, ofIndex: formats?.current ?? 1, ...(allowsFormat3 && { allowsFormat3 }) };
 }
 
 /** A copy keeps a record that is newer than the state. See restore/late-records.ts. */

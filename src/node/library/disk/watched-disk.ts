@@ -2,7 +2,7 @@
 import { join, sep } from "node:path";
 
 import { trashPrefix } from "../copies/copy-registry.js";
-import type { Engine, ShardStore } from "../engine.js";
+import type { Engine, ShardStore, StoreImage } from "../engine.js";
 import type { NodeFiles, OpenFile } from "../files.js";
 import type { DiskCall, DiskWatch } from "./disk-watch.js";
 
@@ -50,6 +50,7 @@ export function watchedEngine(engine: Engine, watch: DiskWatch, dataDir: string)
     formatMax: engine.formatMax ?? 1,
     ...(engine.useFormat3 && { useFormat3: engine.useFormat3.bind(engine) }),
     ...(engine.preparerOf && { preparerOf: engine.preparerOf.bind(engine) }),
+    ...(engine.prepareAll && { prepareAll: engine.prepareAll.bind(engine) }),
     open: async (storeFolder, onDamage, context) => {
       const place = placeOf(storeFolder);
       const start = (): Promise<ShardStore> => engine.open(storeFolder, onDamage, context);
@@ -77,7 +78,22 @@ function watchedStore(store: ShardStore, watch: DiskWatch, place: Place): ShardS
   const newFields = store.newFields?.bind(store);
   const expunge = store.expunge?.bind(store);
   const scanStored = store.scanStored?.bind(store);
+  const pinImage = async (kind: string): Promise<StoreImage | undefined> => {
+    const start = async (): Promise<StoreImage | undefined> => store.pinImage?.(kind);
+    const image = await watch.run({ ...place, start });
+    return (
+      image && {
+        totalBytes: image.totalBytes,
+        read: (cursor, bytesTarget) => run(() => image.read(cursor, bytesTarget)),
+        release: image.release.bind(image),
+      }
+    );
+  };
   return {
+    get imageKind() {
+      return store.imageKind;
+    },
+    ...(store.pinImage && { pinImage }),
     get sizes() {
       return store.sizes;
     },

@@ -4,7 +4,7 @@
  * Invariant: the data directory has a durable mark before any store in it has format 2, and
  * before the engine may use format 3.
  */
-import { Mutex } from "../async.js";
+import { ended, Mutex } from "../async.js";
 import { markedFormat, markFormat } from "../data-directory.js";
 import type { Engine } from "../engine.js";
 import type { NodeFiles } from "../files.js";
@@ -18,7 +18,8 @@ export class DirectoryFormat {
   readonly #writes = new Mutex();
   #format = 1;
   #isAllowed = false;
-  #isRaising = false;
+  #allowsFormat3 = false;
+  #raising: Promise<undefined> | undefined;
 
   constructor(files: NodeFiles, path: string, engine: Engine) {
     this.#files = files;
@@ -52,19 +53,27 @@ export class DirectoryFormat {
   }
 
   /** Does nothing unless {@link needsMark} is true. */
-  mark(): Promise<void> {
-    return this.#writes.run(async () => {
-      if (!this.needsMark) return;
-      await this.#write(2);
+  async mark(): Promise<void> {
+    if (!this.needsMark) return;
+    await this.#writes.run(async () => {
+      if (this.needsMark) await this.#write(2);
     });
+    await this.raise();
   }
 
-  /** The masters must have allowed it. Does nothing unless the directory has format 2. */
-  async useFormat3(): Promise<void> {
-    if (this.#format !== 2 || this.#engine.useFormat3 === undefined || this.#isRaising) return;
-    this.#isRaising = true;
-    await this.#writes.run(() => this.#write(3)).finally(() => (this.#isRaising = false));
-    this.#engine.useFormat3();
+  allowFormat3(): void {
+    this.#allowsFormat3 = this.#engine.useFormat3 !== undefined;
+  }
+
+  /** Starts to use format 3 if that is allowed, and the directory has format 2. Never throws. */
+  async raise(): Promise<void> {
+    if (this.#format !== 2 || !this.#allowsFormat3) return;
+    const raise = async (): Promise<void> => {
+      await this.#writes.run(() => this.#write(3));
+      this.#engine.useFormat3?.();
+    };
+    // After a failure, such as a full disk, the next call tries again.
+    await (this.#raising ??= ended(raise()).then(() => (this.#raising = undefined)));
   }
 
   async #write(format: number): Promise<void> {

@@ -15,7 +15,13 @@ export interface Tuning {
   readonly recoveryBytesPerSecMax: number;
   /** Time without progress after which a call to the engine or the disk fails its copy. */
   readonly stallMsMax: number;
+  /** Multiplies the memory for the running writes and reads of the node, which suits 1 GiB. */
+  readonly budgetsFactor: number;
+  /** Per primary: reads, and searches, that are in the engine at the same time. */
+  readonly runningReadsCountMax: number;
 }
+
+export const runningReadsCountMax = 3;
 
 export const defaultTuning: Tuning = {
   batchBytesTarget: mebibyte,
@@ -24,6 +30,8 @@ export const defaultTuning: Tuning = {
   logAgeMsMax: 12 * 3_600_000,
   recoveryBytesPerSecMax: 40 * mebibyte,
   stallMsMax: 10_000,
+  budgetsFactor: 1,
+  runningReadsCountMax,
 };
 
 export const sourceBytesMax: number = 4 * mebibyte;
@@ -50,8 +58,7 @@ export const largeTurnReservedMs = 1000;
 export const replicaBytesMax: number = 24 * mebibyte;
 /** Per node: size of the running queries, and of the results that wait for the replicas. */
 export const readBytesMax: number = 48 * mebibyte;
-/** Per primary: reads or searches in its engine, and the estimated results of those that wait. */
-export const runningReadsCountMax = 3;
+/** Per primary: the estimated results of the reads or searches that wait. */
 export const queuedReadBytesMax: number = 16 * mebibyte;
 export const smallWorkBytesMax = 16_384;
 /** Per request: size of the writes that are under way to primaries. */
@@ -145,3 +152,6 @@ export const answeredFieldsLengthMax = 131_072;
 /** The limits of the masters for one call: its fields, and their characters. */
 export const guessesCountMax = 1000;
 export const guessesLengthMax = 131_072;
+/** Time for which a primary keeps an image after the loss of its receiver, and their number. */
+export const abandonedImageMs = 120_000;
+export const abandonedImagesCountMax = 2;

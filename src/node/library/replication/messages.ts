@@ -4,6 +4,8 @@ import { loadProtos } from "../../../common/net/protocol/load.js";
 import { invalid } from "../call-error.js";
 import type { LogRecord, StoredDocument } from "../engine.js";
 import type { CallLimits } from "../network/calls.js";
+import { listsIn } from "./entry-reader.js";
+import { withLists } from "./entry-writer.js";
 import type { History, LogPoint } from "./history.js";
 import { overheadBytes } from "./limits.js";
 
@@ -37,6 +39,7 @@ export type WireDocument = Message<"Document">;
 export type WireOperation = Message<"Operation">;
 export type WireOutcome = Message<"Outcome">;
 export type ReplicaState = Message<"ReplicaState">;
+export type ImagePart = Message<"ImagePart">;
 export type Repair = Message<"Repair">;
 export type LogEntry = Message<"LogEntry"> & { readonly start: LogPoint };
 
@@ -57,12 +60,15 @@ export interface EncodedEntry {
 }
 
 export function encodeEntry(entry: LogEntry): EncodedEntry {
-  return { entry, bytes: replication.LogEntry.serialize(entry) };
+  const head = replication.LogEntry.serialize({ ...entry, outcomes: [], documents: [] });
+  return { entry, bytes: withLists(head, entry.outcomes, entry.documents) };
 }
 
 export function decodeEntry(encoded: Uint8Array): EncodedEntry {
   const bytes = bufferOf(encoded);
-  const entry = replication.LogEntry.deserialize(bytes);
+  const lists = listsIn(bytes);
+  const head = replication.LogEntry.deserialize(lists?.head ?? bytes);
+  const entry = lists ? { ...head, outcomes: lists.outcomes, documents: lists.documents } : head;
   return { entry: { ...entry, start: required(entry.start, "start of an entry") }, bytes };
 }
 
@@ -100,8 +106,7 @@ export function bytesOfErrors(outcomes: readonly WireOutcome[]): number {
 }
 
 export function storedDocument(document: WireDocument): StoredDocument {
-  const { id, sequence, term, version, body } = document;
-  return { id, sequence, term, version, body: body.length === 0 ? undefined : body };
+  return document.body.length === 0 ? { ...document, body: undefined } : document;
 }
 
 export function wireDocument({ id, sequence, term, version, body }: StoredDocument): WireDocument {

@@ -17,6 +17,7 @@ import {
   wireDocument,
   wireHistory,
 } from "./messages.js";
+import { PinnedImages } from "./pinned-images.js";
 import { ReadQueue } from "./read-queue.js";
 import { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, ReplicaGroup } from "./replica-group.js";
@@ -35,6 +36,7 @@ export class Primary {
   readonly #runId: string;
   readonly #group: ReplicaGroup;
   readonly #recovering: RecoveringCopies;
+  readonly #images: PinnedImages;
   readonly #uploads: UploadSource;
   readonly #retention: Retention;
   readonly #reads: ReadQueue;
@@ -52,11 +54,12 @@ export class Primary {
     this.#authority = authority;
     this.#runId = runId;
     this.#group = new ReplicaGroup(deps, copy, authority);
-    this.#recovering = new RecoveringCopies(this.#group);
+    this.#images = new PinnedImages(this.#group, runId);
+    this.#recovering = new RecoveringCopies(this.#group, this.#images);
     this.#uploads = new UploadSource(this.#group, () => this.#isActive());
     this.#retention = new Retention(this.#group, this.#recovering, this.#uploads);
-    this.#reads = new ReadQueue(deps.clock);
-    this.#searches = new ReadQueue(deps.clock);
+    this.#reads = new ReadQueue(deps.clock, deps.tuning.runningReadsCountMax);
+    this.#searches = new ReadQueue(deps.clock, deps.tuning.runningReadsCountMax);
     this.#started = this.#start(runId).catch((error: unknown) => {
       this.#group.onReplaced(textOf(error));
     });
@@ -70,9 +73,11 @@ export class Primary {
   /** Must be called after each change of the peers in the authority. */
   update(): void {
     if (this.#writes !== undefined) this.#group.update();
+    this.#images.update();
   }
 
   end(): void {
+    this.#images.end();
     this.#timer?.cancel();
     this.#group.end();
   }
@@ -140,12 +145,18 @@ export class Primary {
 
   async fetch(request: Request<"Fetch">): Promise<Response<"Fetch">> {
     await this.#requirePeer(request);
+    const { allocation_id: id, after_position: position, image_kind: kind } = request;
+    const empty = { entries: [], documents: [], repair: null, image: null };
+    const image =
+      kind === undefined
+        ? undefined
+        : await this.#images.partFor(id, kind, request.image_cursor ?? "");
+    if (image !== undefined) return { ...empty, image, history: wireHistory(this.#log.progress) };
     return this.#log.exclusively(async () => {
       if (!this.#isActive()) throw notPrimary(this.#copy.key);
-      const empty = { entries: [], documents: [], repair: null };
       const part = await this.#partFor(request);
-      const { allocation_id: id, after_position: position } = request;
       this.#recovering.noteFetch(id, position, part.entries?.length ?? 0);
+      this.#images.release(id);
       return { ...empty, ...part, history: wireHistory(this.#log.progress) };
     });
   }
@@ -224,6 +235,7 @@ export class Primary {
   }
 
   async #trim(): Promise<void> {
+    this.#images.update();
     const step = async (): Promise<boolean> => this.#isActive() && this.#retention.trimSome();
     while (await this.#log.exclusively(step)) this.#group.wake();
     if (this.#isActive()) this.#scheduleTrim();

@@ -12,10 +12,12 @@ const sampledReadsCount = 5;
 export class ReadQueue {
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
+  readonly #runningCountMax: number;
   #runningCount = 0;
   readonly #lastSizes = Array.from({ length: sampledReadsCount }, () => 0);
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, runningCountMax: number = runningReadsCountMax) {
+    this.#runningCountMax = runningCountMax;
     this.#clock = clock;
   }
 
@@ -24,7 +26,7 @@ export class ReadQueue {
     read: () => Promise<Result>,
     bytesOf: (result: Result) => number,
   ): Promise<Result> {
-    if (this.#runningCount < runningReadsCountMax) this.#runningCount += 1;
+    if (this.#runningCount < this.#runningCountMax) this.#runningCount += 1;
     else await this.#turn();
     try {
       const waitingBytes = this.#waiting.size * this.#medianBytes;

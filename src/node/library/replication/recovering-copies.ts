@@ -6,6 +6,7 @@
  */
 import { pause } from "../../../common/host/pause.js";
 import { catchUpCheckMs, catchUpWaitMsMax } from "./limits.js";
+import type { PinnedImages } from "./pinned-images.js";
 import type { ReplicaGroup } from "./replica-group.js";
 
 interface Reader {
@@ -22,15 +23,18 @@ interface Reader {
 
 export class RecoveringCopies {
   readonly #group: ReplicaGroup;
+  readonly #images: PinnedImages;
   readonly #readers = new Map<string, Reader>();
 
-  constructor(group: ReplicaGroup) {
+  constructor(group: ReplicaGroup, images: PinnedImages) {
+    this.#images = images;
     this.#group = group;
   }
 
   /** Infinity if no copy recovers. */
   get neededPosition(): number {
-    return Math.min(...this.#present().map(({ position }) => position));
+    const positions = this.#present().map(({ position }) => position);
+    return Math.min(this.#images.neededPosition, ...positions);
   }
 
   noteFetch(allocationId: string, position: number, entriesCount: number): void {

@@ -1,18 +1,33 @@
 /**
  * Brings a copy up to date with its primary, in steps that each survive a restart.
  *
+ * An empty copy first asks for an image: the stored bytes of the primary's documents and log at one
+ * moment. It then has a common position, and indexes only the later writes.
+ *
  * If both logs have a common position, the copy drops its later entries and reads those of the
  * primary. Otherwise, it reads the primary's log and a snapshot of its documents. An empty copy
  * reads them in the primary's order of storage, and any other in the order of their IDs. Writes
  * continue meanwhile, so a repair or a part of the snapshot can be ahead of the copy's log.
  * Replaying an entry overwrites its documents, so both agree once the log has caught up.
  */
+import { crc32 } from "node:zlib";
+
+import { status } from "@grpc/grpc-js";
+
 import { assertDefined } from "../../../common/base/assert.js";
+import { CallError } from "../call-error.js";
 import type { RecoveryAttempt } from "../copies/recoveries.js";
 import type { StoredDocument } from "../engine.js";
 import { commonPosition, contains, endMark, type History, truncated } from "./history.js";
 import { commitWaitMsMax, fetchDeadlineMs } from "./limits.js";
-import { bytesOf, historyOf, noBytes, type Request, type Response } from "./messages.js";
+import {
+  bytesOf,
+  historyOf,
+  type ImagePart,
+  noBytes,
+  type Request,
+  type Response,
+} from "./messages.js";
 import { consecutiveAfter } from "./replica.js";
 import { type ReplicationDeps, targetOf } from "./replication-deps.js";
 import { compareIds, isConsistent, type LogChange, type ShardLog } from "./shard-log.js";
@@ -61,7 +76,11 @@ export class Recovery {
 
   /** Returns true if the copy has all that the primary had a moment ago. */
   async #step(): Promise<boolean> {
-    const { history, entries } = await this.#fetch({});
+    const { history, entries, image } = await this.#fetch(this.#imageRequest());
+    if (image) {
+      await this.#copyImage(image);
+      return false;
+    }
     const position = this.#positionIn(history);
     this.#backlogPosition ??= history.end.position;
     if (position === undefined) await this.#startSnapshot(history);
@@ -74,6 +93,33 @@ export class Recovery {
       await this.#copyPage(snapshotAfterId);
     }
     return false;
+  }
+
+  #imageRequest(cursor = this.#log.progress.image?.cursor ?? ""): Partial<Request<"Fetch">> {
+    const { imageKind, progress } = this.#log;
+    // After an image without documents and entries, the store could receive it again forever.
+    return imageKind === undefined || progress.end.position > 0
+      ? {}
+      : { image_kind: imageKind, image_cursor: cursor };
+  }
+
+  /** The primary reads each part while this copy stores the one before it. */
+  async #copyImage(first: ImagePart): Promise<void> {
+    for (let next: ImagePart | null = first; next !== null;) {
+      const part: ImagePart = next;
+      if (crc32(part.bytes) !== part.checksum)
+        throw new CallError(status.UNAVAILABLE, "a part of the image was damaged on its way");
+      const { next_cursor: cursor } = part;
+      const fetching = cursor === "" ? undefined : this.#fetch(this.#imageRequest(cursor));
+      fetching?.catch(() => undefined);
+      await this.#exclusively(() => this.#log.addImagePart(part));
+      if (cursor === "") {
+        const fields = { event: "image-received", shard: this.#copy.key, bytes: part.total_bytes };
+        this.#deps.logger.info(fields, "A new copy has the segments of its primary");
+      }
+      await this.#slowDown(part.bytes.length);
+      next = (await fetching)?.image ?? null;
+    }
   }
 
   /** Returns the common position, or undefined if only a snapshot can update the documents. */
@@ -190,9 +236,13 @@ export class Recovery {
   }
 
   #change(change: LogChange): Promise<void> {
+    return this.#exclusively(() => this.#log.change(change));
+  }
+
+  #exclusively(change: () => Promise<void>): Promise<void> {
     return this.#log.exclusively(async () => {
       this.#attempt.signal.throwIfAborted();
-      await this.#log.change(change);
+      await change();
       this.#attempt.onProgress();
     });
   }

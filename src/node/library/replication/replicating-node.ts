@@ -69,6 +69,11 @@ import type { StoreFinder } from "../../../common/repository/object-store.js";
 import { defaultSnapshotTuning, type SnapshotTuning } from "../snapshots/limits.js";
 import { NodeSnapshots, restoreStatsOf } from "../snapshots/node-snapshots.js";
 
+interface AllowedFormats {
+  readonly allowed_disk_format?: number;
+  readonly allows_disk_format_3?: boolean;
+}
+
 export interface ReplicatingNodeDeps {
   readonly options: Pick<NodeOptions, "nodeId" | "dataDir" | "maxShards">;
   /** Unique among all processes of all nodes. */
@@ -185,9 +190,7 @@ export class ReplicatingNode implements NodeBehaviour {
       this.#primaries.get(copy)?.update();
       restartCheck.update(copy, peers);
     };
-    const onCreating = (request: { readonly allowed_disk_format?: number }): void => {
-      directory.allow(request.allowed_disk_format);
-    };
+    const onCreating = this.#allowFormats.bind(this);
     const requestDeps = { processUuid, registry, fence, recoveries, clock, onUpdated, onCreating };
     this.#shardRequests = new ShardRequests(requestDeps, options.maxShards);
     this.data = {
@@ -228,9 +231,8 @@ export class ReplicatingNode implements NodeBehaviour {
   /** The masters of another cluster must not make the node convert its copies. */
   onHeartbeat(response: ResponseOf<"NodeHeartbeat">): void {
     if (response.cluster_uuid !== this.fence.record.clusterUuid) return;
-    this.#directory.allow(response.allowed_disk_format);
-    // After a failure, such as a full disk, the next heartbeat tries again.
-    if (response.allows_disk_format_3 === true) this.#directory.useFormat3().catch(() => undefined);
+    this.#allowFormats(response);
+    this.#directory.raise().catch(() => undefined);
   }
 
   halt(): void {
@@ -275,8 +277,15 @@ export class ReplicatingNode implements NodeBehaviour {
     });
   }
 
-  #recover(copy: StoredCopy, attempt: RecoveryAttempt, limit: SpeedLimit): Promise<void> {
+  #allowFormats(given: AllowedFormats): void {
+    this.#directory.allow(given.allowed_disk_format);
+    if (given.allows_disk_format_3 === true) this.#directory.allowFormat3();
+  }
+
+  async #recover(copy: StoredCopy, attempt: RecoveryAttempt, limit: SpeedLimit): Promise<void> {
     const { snapshot } = attempt.source;
+    // Without format 3, the first copies of a new node could receive no image.
+    await this.#directory.raise();
     if (snapshot === undefined) return new Recovery(this.#deps, limit, copy, attempt).run();
     if (this.#snapshots === undefined) throw invalid("this node cannot restore snapshots");
     return this.#snapshots.restore(copy, snapshot, attempt);
@@ -391,10 +400,11 @@ function capabilitiesOf(parts: ReplicatingNodeDeps, directory: DirectoryFormat):
 function newLimits(
   parts: ReplicatingNodeDeps,
 ): Pick<ReplicationDeps, "budgets" | "slices" | "isDiskFull"> {
+  const { budgetsFactor } = parts.tuning;
   const budgets = {
-    writes: new ByteBudget(primaryBytesMax),
-    replicas: new ByteBudget(replicaBytesMax),
-    reads: new ByteBudget(readBytesMax),
+    writes: new ByteBudget(budgetsFactor * primaryBytesMax),
+    replicas: new ByteBudget(budgetsFactor * replicaBytesMax),
+    reads: new ByteBudget(budgetsFactor * readBytesMax),
   };
   return { budgets, slices: new WorkSlices(parts.clock), isDiskFull: parts.isDiskFull };
 }

@@ -31,6 +31,8 @@ import {
   decodeEntry,
   type EncodedEntry,
   endOf,
+  historyOf,
+  type ImagePart,
   recordOf,
   type Repair,
   storedDocument,
@@ -47,8 +49,17 @@ export interface Progress extends History {
   readonly storedCursor?: string | undefined;
   /** During a recovery: some documents already have their state at this later point. */
   readonly ahead?: Mark | undefined;
+  /** Set while the copy receives an image. It has no documents and no log until the last part. */
+  readonly image?: ImageCursor | undefined;
   /** Set during a restore from a repository. */
   readonly restore?: RestoreCursor | undefined;
+}
+
+export interface ImageCursor {
+  readonly cursor: string;
+  /** Size of the stored parts, and of all parts. */
+  readonly bytes: number;
+  readonly totalBytes: number;
 }
 
 export interface RestoreCursor {
@@ -71,7 +82,7 @@ export interface LogChange {
   readonly floor?: LogPoint;
   /** Replaces these documents, after those of the entries. */
   readonly repair?: Repair;
-  readonly recovery?: Omit<Progress, keyof History>;
+  readonly recovery?: Omit<Progress, keyof History | "image">;
 }
 
 /** The entries of a copy that its primary lacks. */
@@ -135,6 +146,10 @@ export class ShardLog {
     return this.#store.format ?? 1;
   }
 
+  get imageKind(): string | undefined {
+    return this.#store.imageKind;
+  }
+
   get hasPoints(): boolean {
     return this.#store.hasPoints ?? false;
   }
@@ -163,7 +178,9 @@ export class ShardLog {
     const progress = progressAfter(before, change);
     const repaired = new Set(repair?.ids);
     const isSkipped = (id: string): boolean => repaired.has(id) || isAfterSnapshot(id, progress);
-    const written = entries.flatMap(({ entry }) => entry.documents);
+    const all = entries.flatMap(({ entry }) => entry.documents);
+    const skipsNone = repaired.size === 0 && progress.snapshotAfterId === undefined;
+    const written = skipsNone ? all : all.filter(({ id }) => !isSkipped(id));
     const { floor } = progress;
     const isTrimmed = restart === undefined && floor.position > before.floor.position;
     const present = new Set(repair?.documents.map(({ id }) => id));
@@ -177,13 +194,28 @@ export class ShardLog {
         ...(isTrimmed && { dropMarkersThrough: floor.sequence - 1 }),
         log: entries.map(recordOf).filter(({ position }) => position > floor.position),
         removedIds: [...repaired].filter((id) => !present.has(id)),
-        documents: [
-          ...written.filter(({ id }) => !isSkipped(id)),
-          ...(repair?.documents ?? []),
-        ].map(storedDocument),
+        documents: [...written, ...(repair?.documents ?? [])].map(storedDocument),
         progress: JSON.stringify(progress),
       }),
     );
+    this.#progress = progress;
+  }
+
+  /** Must be called within {@link exclusively}. Any other change discards an incomplete image. */
+  async addImagePart(part: ImagePart): Promise<void> {
+    assert(this.#isChanging, "a change has exclusive access");
+    const { bytes, is_first: isFirst, next_cursor: cursor, total_bytes: totalBytes } = part;
+    const before = isFirst ? 0 : assertDefined(this.#progress.image, "parts are in order").bytes;
+    const imagePart = { bytes, isFirst, isLast: cursor === "" };
+    const image = { cursor, bytes: before + bytes.length, totalBytes };
+    // If no primary continues the image, a snapshot of the documents takes over.
+    const progress: Progress = imagePart.isLast
+      ? historyOf(part.history)
+      : { ...emptyHistory, snapshotAfterId: "", image };
+    await this.#hooks.beforeChange();
+    this.#visiblePosition = progress.end.position;
+    const batch = { log: [], removedIds: [], documents: [], imagePart };
+    await this.use((store) => store.apply({ ...batch, progress: JSON.stringify(progress) }));
     this.#progress = progress;
   }
 

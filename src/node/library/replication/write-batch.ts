@@ -4,17 +4,18 @@
  */
 import { assertDefined } from "../../../common/base/assert.js";
 import type { Prepare, Prepared, Proposal, StoredDocument, NewField } from "../engine.js";
+import type { EarlyResults } from "./early-preparation.js";
 import type { LogPoint } from "./history.js";
 import { bodyBytesMax, idBytesMax, objectBytes, overheadBytes, sourceBytesMax } from "./limits.js";
 import {
-  bytesOf,
+  bufferOf,
   bytesOfErrors,
   type EncodedEntry,
   encodeEntry,
   endOf,
   type Request,
   type WireDocument,
-  wireDocument,
+  noBytes,
   type WireOperation,
   type WireOutcome,
 } from "./messages.js";
@@ -22,7 +23,7 @@ import type { ShardLog } from "./shard-log.js";
 import type { WorkSlices } from "./work-slices.js";
 import { collectField } from "./field-queue.js";
 
-const actions = ["index", "create", "update", "upsert", "delete"] as const;
+const actions = ["index", "create", "update", "upsert", "delete"];
 /** Encoding an entry with more outcomes needs a whole slice. */
 const largeEntryOutcomesCount = 2000;
 
@@ -84,47 +85,51 @@ export class WriteBatch {
    * Returns the outcomes of the first operations, until the entry is full. A request without an
    * effect gets no entry, unless an earlier attempt can still arrive: that one must not be applied.
    */
-  async add(request: Request<"Write">): Promise<WireOutcome[]> {
-    const { term, bytesTarget, slices } = this.#context;
+  async add(request: Request<"Write">, early: EarlyResults = []): Promise<WireOutcome[]> {
+    const { bytesTarget, slices } = this.#context;
     const outcomes: WireOutcome[] = [];
     const documents: WireDocument[] = [];
     let bytes = 0;
     for (const operation of request.operations) {
       if (bytes >= bytesTarget) break;
       const known = this.#known.get(operation.id) ?? absent;
-      const mergeInto = isMerged(operation, known)
-        ? (known.body ?? (await this.#bodyOf(operation.id)))
-        : undefined;
-      const proposal = { id: operation.id, source: operation.source, mergeInto };
-      const running = this.#inBackground(proposal);
-      const ready = running && (await running);
-      while (slices?.isSpentFor(this) === true) await slices.next();
-      const decision = decide(operation, known, () => ready ?? this.#prepare(proposal));
-      if (!("body" in decision)) {
+      let ready = early[outcomes.length];
+      let proposal: Proposal | undefined;
+      if (ready === undefined) {
+        const mergeInto = isMerged(operation, known)
+          ? await this.#bodyOf(operation.id, known)
+          : undefined;
+        proposal = { id: operation.id, source: operation.source, mergeInto };
+        const running = this.#inBackground(proposal);
+        if (running !== undefined) ready = await running;
+        while (slices?.isSpentFor(this) === true) await slices.next();
+      }
+      const decision = decide(operation, known, ready ?? this.#preparationOf(proposal));
+      if ("body" in decision) {
+        this.#noteFields(request, decision.newFields);
+        const document = this.#write(operation.id, known, decision.body, documents.length);
+        documents.push(document);
+        outcomes.push(outcomeOf(decision.result, document));
+        bytes += overheadBytes + document.id.length + document.body.length;
+      } else {
         const outcome = { ...outcomeOf("", known), ...decision };
         outcomes.push(outcome);
         // An update without an effect has still parsed its document, which blocks the event loop.
-        bytes += bytesOfErrors([outcome]) + (mergeInto?.length ?? 0);
-        continue;
+        bytes += bytesOfErrors([outcome]) + mergedBytesOf(proposal);
       }
-      const { body, result } = decision;
-      this.#noteFields(request, decision.newFields);
-      const sequence = this.#end.sequence + documents.length;
-      const document = { id: operation.id, sequence, term, version: known.version + 1, body };
-      this.#known.set(operation.id, {
-        sequence,
-        term,
-        version: document.version,
-        body,
-        exists: body !== undefined,
-      });
-      documents.push(wireDocument(document));
-      outcomes.push(outcomeOf(result, document));
-      bytes += bytesOf([document]);
     }
     if (documents.length > 0 || request.is_retry)
       await this.#addEntry(request, outcomes, documents);
     return outcomes;
+  }
+
+  /** @param offset Number of the earlier documents in its entry. */
+  #write(id: string, known: Known, body: Uint8Array | undefined, offset: number): WireDocument {
+    const sequence = this.#end.sequence + offset;
+    const version = known.version + 1;
+    const { term } = this.#context;
+    this.#known.set(id, { sequence, term, version, body, exists: body !== undefined });
+    return { id, sequence, term, version, body: bufferOf(body ?? noBytes) };
   }
 
   async #addEntry(
@@ -146,27 +151,32 @@ export class WriteBatch {
     return this.#context.prepare.inBackground?.(proposal);
   }
 
-  #prepare(proposal: Proposal): Prepared {
+  #preparationOf(given: Proposal | undefined): () => Prepared {
     const { prepare, slices } = this.#context;
-    return slices?.run(this, () => prepared(prepare, proposal)) ?? prepared(prepare, proposal);
+    const proposal = assertDefined(given, "each operation is prepared early or has a proposal");
+    return () =>
+      slices?.run(this, () => prepared(prepare, proposal)) ?? prepared(prepare, proposal);
   }
 
-  #noteFields(request: Request<"Write">, fields: readonly NewField[] = []): void {
+  #noteFields(request: Request<"Write">, fields: readonly NewField[] | undefined): void {
+    if (fields === undefined) return;
     if (fields.length > 0) this.guessingIds.add(request.request_id);
     for (const field of fields) collectField(this.newFields, field);
   }
 
-  async #bodyOf(id: string): Promise<Uint8Array> {
+  async #bodyOf(id: string, { body }: Known): Promise<Uint8Array> {
+    if (body !== undefined) return body;
     const [document] = await this.#context.log.use((store) => store.read([id], bodyBytesMax));
     return assertDefined(document?.body, "only this batch changes the copy");
   }
 }
 
+export function operationBytes({ id, source }: WireOperation): number {
+  return overheadBytes + id.length + source.length;
+}
+
 export function requestBytes(operations: readonly WireOperation[]): number {
-  return operations.reduce(
-    (sum, { id, source }) => sum + overheadBytes + id.length + source.length,
-    0,
-  );
+  return operations.reduce((sum, operation) => sum + operationBytes(operation), 0);
 }
 
 /** Many small operations need much more memory than their size in a message. */
@@ -179,7 +189,7 @@ export function rejectionOf({ id, action, source }: WireOperation): WireOutcome 
   const reason =
     idProblem(id) ??
     (source.length > sourceBytesMax ? tooLarge(source.length, sourceBytesMax) : undefined) ??
-    (actions.some((one) => one === action) ? undefined : `unknown action: ${action.slice(0, 40)}`);
+    (actions.includes(action) ? undefined : `unknown action: ${action.slice(0, 40)}`);
   return reason === undefined ? undefined : { ...outcomeOf("", absent), ...invalid(reason) };
 }
 
@@ -192,7 +202,11 @@ type Decision =
   | (Partial<WireOutcome> & { readonly result: string });
 
 /** Follows OpenSearch, in which deleting a missing document is an operation, too. */
-function decide(operation: WireOperation, known: Known, prepare: () => Prepared): Decision {
+function decide(
+  operation: WireOperation,
+  known: Known,
+  prepare: Prepared | (() => Prepared),
+): Decision {
   const rejection = rejectionOf(operation);
   if (rejection !== undefined) return rejection;
   const { action } = operation;
@@ -203,18 +217,23 @@ function decide(operation: WireOperation, known: Known, prepare: () => Prepared)
   if (action === "delete") {
     return { result: known.exists ? "deleted" : "not_found", body: undefined };
   }
-  const found = prepare();
+  const found = typeof prepare === "function" ? prepare() : prepare;
   if (found.kind === "invalid") return invalid(found.reason, found.type);
   if (hasConflict) return { result: "conflict" };
-  if (found.kind === "unchanged") return { result: "unchanged" };
-  const { length } = found.body;
-  if (length === 0) return invalid("the document is empty");
-  if (length > bodyBytesMax) return invalid(tooLarge(length, bodyBytesMax));
-  return {
-    result: known.exists ? "updated" : "created",
-    body: found.body,
-    newFields: found.newFields,
-  };
+  return found.kind === "unchanged" ? { result: "unchanged" } : decideBody(found, known);
+}
+
+function decideBody(
+  { body, newFields }: Extract<Prepared, { kind: "body" }>,
+  known: Known,
+): Decision {
+  if (body.length === 0) return invalid("the document is empty");
+  if (body.length > bodyBytesMax) return invalid(tooLarge(body.length, bodyBytesMax));
+  return { result: known.exists ? "updated" : "created", body, newFields };
+}
+
+function mergedBytesOf(proposal: Proposal | undefined): number {
+  return proposal?.mergeInto?.length ?? 0;
 }
 
 function isMerged({ action }: WireOperation, { exists }: Known): boolean {

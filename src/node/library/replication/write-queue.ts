@@ -6,7 +6,8 @@ import { status } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../../common/base/assert.js";
 import { CallError } from "../call-error.js";
-import type { Prepare } from "../engine.js";
+import type { IndexIdentity, Prepare } from "../engine.js";
+import { EarlyPreparation, type EarlyResults } from "./early-preparation.js";
 import { isLargeWrite, LargeWriteTurns } from "./large-write-turns.js";
 import { commitWaitMsMax, queuedBytesMax, requestMsMax } from "./limits.js";
 import { decodeEntry, type Request, type Response, type WireOutcome } from "./messages.js";
@@ -31,6 +32,7 @@ interface Decided {
 interface Queued {
   readonly request: Request<"Write">;
   readonly bytes: number;
+  readonly early: EarlyPreparation;
   readonly resolve: (verdict: Decided | Refusal) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -82,6 +84,11 @@ export class WriteQueue {
     }
   }
 
+  get #index(): IndexIdentity {
+    const { indexName: name, indexUuid: uuid } = this.#group.copy.record;
+    return { name, uuid };
+  }
+
   async #write(request: Request<"Write">, bytes: number): Promise<Response<"Write">> {
     const group = this.#group;
     const verdict = await this.#enqueue(request, bytes);
@@ -97,7 +104,8 @@ export class WriteQueue {
 
   #enqueue(request: Request<"Write">, bytes: number): Promise<Decided | Refusal> {
     return new Promise((resolve, reject) => {
-      this.#queue.push({ request, bytes, resolve, reject });
+      const early = new EarlyPreparation(this.#group.deps, this.#index, request.operations);
+      this.#queue.push({ request, bytes, early, resolve, reject });
       if (this.#isRunning) return;
       this.#isRunning = true;
       this.#run().catch(reject);
@@ -117,7 +125,9 @@ export class WriteQueue {
         break;
       }
       await this.#recovering.pace();
-      const batch = this.#take(group.deps.tuning.batchBytesTarget);
+      const preparing = this.#queue[0]?.early.ended;
+      if (preparing !== undefined) await preparing;
+      const batch = this.#take(this.#readyBytes());
       try {
         await this.#apply(batch);
       } catch (error) {
@@ -125,6 +135,17 @@ export class WriteQueue {
       }
     }
     this.#isRunning = false;
+  }
+
+  /** The size of the next batch, which ends before a request that is still being prepared. */
+  #readyBytes(): number {
+    const { batchBytesTarget } = this.#group.deps.tuning;
+    let sum = 0;
+    for (const { bytes, early } of this.#queue) {
+      if (!early.isReady) return Math.min(batchBytesTarget, Math.max(1, sum));
+      if ((sum += bytes) >= batchBytesTarget) break;
+    }
+    return batchBytesTarget;
   }
 
   #take(bytesTarget: number): Queued[] {
@@ -139,6 +160,8 @@ export class WriteQueue {
   async #apply(queued: readonly Queued[]): Promise<void> {
     const { deps, copy, log, term } = this.#group;
     const prepare = await this.#preparer();
+    const results = queued.map(({ early }) => early.resultsFor(this.#index, prepare));
+    const prepared = deps.engine.prepareAll === undefined ? [] : await Promise.all(results);
     const { verdicts, written } = await log.exclusively(async () => {
       const timeMs = Math.floor(deps.clock.wallMs());
       const bytesTarget = deps.tuning.batchBytesTarget;
@@ -147,6 +170,7 @@ export class WriteQueue {
       const decided = await this.#decide(
         batch,
         queued.map(({ request }) => request),
+        prepared,
       );
       if (!this.#isActive()) throw notPrimary(copy.key);
       if (batch.entries.length === 0) return { verdicts: decided };
@@ -167,9 +191,9 @@ export class WriteQueue {
   }
 
   async #preparer(): Promise<Prepare> {
-    const { deps, copy } = this.#group;
+    const { deps } = this.#group;
     if (deps.engine.preparerOf === undefined) return keepSource;
-    const { indexName: name, indexUuid: uuid } = copy.record;
+    const { name, uuid } = this.#index;
     const preparing = Promise.resolve(deps.engine.preparerOf({ name, uuid }));
     const prepare = await within(deps.clock, requestMsMax, preparing);
     if (prepare !== undefined) return prepare;
@@ -179,6 +203,7 @@ export class WriteQueue {
   async #decide(
     batch: WriteBatch,
     requests: readonly Request<"Write">[],
+    prepared: readonly EarlyResults[],
   ): Promise<(Decided | Refusal)[]> {
     const { log } = this.#group;
     const recent = this.#recent;
@@ -200,11 +225,11 @@ export class WriteQueue {
       logged.set(requestId, { outcomes, position, isLogged: true });
     }
     const verdicts: (Decided | Refusal)[] = [];
-    for (const request of requests) {
+    for (const [at, request] of requests.entries()) {
       let verdict = logged.get(request.request_id) ?? this.#refusalOf(request, batch);
       if (verdict === undefined) {
         const before = batch.end.position;
-        const outcomes = await batch.add(request);
+        const outcomes = await batch.add(request, prepared[at]);
         verdict = { outcomes, position: batch.end.position, isLogged: batch.end.position > before };
         if (verdict.isLogged) logged.set(request.request_id, verdict);
       }

@@ -31,6 +31,7 @@ export function oldStateText(node: string): string {
 
 /** The 32-bit FNV-1a hash of the ID selects the shard, as in Quidditch's coordination nodes. */
 export function shardOf(id: string, shardsCount: number): number {
+  if (shardsCount === 1) return 0;
   let hash = 0x811c9dc5;
   for (const byte of Buffer.from(id)) hash = Math.imul(hash ^ byte, 0x01000193);
   return (hash >>> 0) % shardsCount;

@@ -3,6 +3,7 @@
  */
 import { status } from "@grpc/grpc-js";
 
+import { assertDefined } from "../../../common/base/assert.js";
 import { isRejection, statusOf, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
 import { isLargeWrite } from "../replication/large-write-turns.js";
@@ -14,7 +15,7 @@ import {
   unblockWaitMs,
 } from "../replication/limits.js";
 import type { WireOperation, WireOutcome } from "../replication/messages.js";
-import { memoryBytes, requestBytes } from "../replication/write-batch.js";
+import { memoryBytes, operationBytes } from "../replication/write-batch.js";
 import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
 
 export class ShardWriter {
@@ -53,7 +54,8 @@ export class ShardWriter {
     let to = from;
     const end = Math.min(operations.length, from + partOperationsCountMax);
     for (let bytes = 0; to < end && bytes < this.#bytesTarget; to += 1) {
-      bytes += requestBytes(operations.slice(to, to + 1));
+      // A body usually has one more byte than its source, and a part should fit into one entry.
+      bytes += operationBytes(assertDefined(operations[to], "the list is longer")) + 1;
     }
     return operations.slice(from, to);
   }

@@ -277,7 +277,8 @@ export class NodeSnapshots {
 }
 
 export function restoreStatsOf(copy: StoredCopy): ShardStats {
-  const cursor = copy.readable ? copy.log.progress.restore : undefined;
+  const progress = copy.readable ? copy.log.progress : undefined;
+  const cursor = progress?.restore ?? progress?.image;
   return cursor ? { restored_bytes: cursor.bytes, restore_total_bytes: cursor.totalBytes } : {};
 }
 

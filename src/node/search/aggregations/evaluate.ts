@@ -46,6 +46,43 @@ export interface Evaluated {
   readonly lacksInner?: true;
 }
 
+/**
+ * The sealed segments whose position leaves this rest when it is divided by the count. The last
+ * slice also has all recent rows, because each thread divides those into segments in its own way.
+ */
+export interface Slice {
+  readonly position: number;
+  readonly count: number;
+}
+
+/** Returns undefined if the merged slices could differ from the whole. @throws RequestError */
+export function evaluateSlice(
+  given: AggregationsRequest,
+  shard: AggregatedShard,
+  { position, count, sealedCount }: Slice & { readonly sealedCount: number },
+): Evaluated | undefined {
+  const tree = parseAggregations(given.body);
+  const request = { ...shard.request, shardsCount: count * (shard.request.shardsCount ?? 1) };
+  let isExact = true;
+  try {
+    const scope: ShardScope = {
+      ...scopeOf(tree, given, { ...shard, request }, { areAllowed: true, areUsed: false }),
+      innerKeysOf: () => undefined,
+      noteOmittedTerms: () => (isExact = false),
+    };
+    const fieldOf = scope.fieldOf.bind(scope);
+    if (!tree.isDivisible || !tree.sliceChecks.every((check) => check(fieldOf, shard.parts)))
+      return undefined;
+    const parts = shard.parts.filter(
+      (_, at) => (at < sealedCount ? at % count : count - 1) === position,
+    );
+    const evaluated = evaluatedOf(tree, matchesOf(shard.plan, parts, scope.budget), scope);
+    return (isExact as boolean) ? evaluated : undefined;
+  } catch (error) {
+    throw asRequestError(error);
+  }
+}
+
 /** @throws RequestError */
 export function evaluateAggregations(
   given: AggregationsRequest,
@@ -58,21 +95,22 @@ export function evaluateAggregations(
       const inner = new InnerKeys(shard.request);
       const scope = { ...scopeOf(tree, given, shard, extraTerms), innerKeysOf: inner.keysOf };
       const documents = matchesOf(shard.plan, shard.parts, scope.budget);
-      const result: ShardSummaries = {
-        types: tree.sources.map((source) => scope.formatOf(source).type),
-        summaries: summariesOf(tree.roots, documents, scope),
-      };
-      return {
-        matchesCount: countOf(documents),
-        summaries: JSON.stringify(result),
-        ...(inner.isDeferred && { lacksInner: true }),
-      };
+      const evaluated = evaluatedOf(tree, documents, scope);
+      return inner.isDeferred ? { ...evaluated, lacksInner: true } : evaluated;
     } catch (error) {
       if (!(error instanceof BudgetError && extraTerms.areUsed)) throw asRequestError(error);
       // The second attempt sends only `shard_size` terms, and reports the bounds of the error.
       extraTerms.areAllowed = extraTerms.areUsed = false;
     }
   }
+}
+
+function evaluatedOf(tree: Tree, documents: Documents, scope: ShardScope): Evaluated {
+  const result: ShardSummaries = {
+    types: tree.sources.map((source) => scope.formatOf(source).type),
+    summaries: summariesOf(tree.roots, documents, scope),
+  };
+  return { matchesCount: countOf(documents), summaries: JSON.stringify(result) };
 }
 
 class InnerKeys {
@@ -127,6 +165,7 @@ function scopeOf(
       if (extraTerms.areUsed) budget.limitResult(summariesBytesMax / shardsCount);
       return extraTerms.areUsed;
     },
+    noteOmittedTerms: () => undefined,
     isWeighted: weights !== undefined,
     countOf: weights === undefined ? countOf : (documents) => momentsOf(documents, weights).sum,
     fieldOf,

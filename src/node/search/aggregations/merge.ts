@@ -66,9 +66,9 @@ function* parsedSummaries(texts: readonly string[]): Steps<ShardSummaries[]> {
   const shards: ShardSummaries[] = [];
   for (const text of texts) {
     const isLong = text.length > parsedAtOnceLength;
-    shards.push(
-      (isLong ? yield* jsonValueSteps(text, Number) : JSON.parse(text)) as ShardSummaries,
-    );
+    const parsed: unknown = isLong ? yield* jsonValueSteps(text, Number) : JSON.parse(text);
+    // A shard that was evaluated in slices sends a list.
+    shards.push(...([parsed].flat() as ShardSummaries[]));
     yield;
   }
   return shards;

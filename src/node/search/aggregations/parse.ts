@@ -54,6 +54,11 @@ const parsers: Readonly<Record<string, Parser>> = {
   cumulative_sum: cumulativeSum,
 };
 
+/** These estimate, round, or look beyond the matches. */
+const indivisibleTypes: ReadonlySet<string> = new Set(
+  "auto_date_histogram extended_stats global multi_terms percentiles top_hits".split(" "),
+);
+
 export interface Tree extends Needs {
   readonly roots: Children;
 }
@@ -69,7 +74,15 @@ const noChildren: Children = { aggregations: [], pipelines: [] };
  * @throws RequestError
  */
 export function parseAggregations(given: unknown, isFinal = false): Tree {
-  const needs: Needs = { sources: [], queries: [], hits: [], deferrable: [], readsOthers: false };
+  const needs: Needs = {
+    sources: [],
+    queries: [],
+    hits: [],
+    deferrable: [],
+    readsOthers: false,
+    isDivisible: true,
+    sliceChecks: [],
+  };
   const counts = { items: 0, stepsCount: 0, aggregations: 0 };
   try {
     const roots = childrenOf(given, { needs, parents: [], isFinal, counts });
@@ -115,6 +128,7 @@ function namedOf(name: string, given: unknown, place: Place): Named {
   const options = new Options({ name, type, counts }, given[type]);
   const inner = aggregationsIn(given) ?? {};
   if (type === "global") place.needs.readsOthers = true;
+  if (indivisibleTypes.has(type)) place.needs.isDivisible = false;
   let children = noChildren;
   const body = parse(options, {
     ...place,

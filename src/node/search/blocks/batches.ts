@@ -8,11 +8,28 @@ import { bytesOf, type NumberedDocument } from "./page.js";
 import { encodeRecentRow } from "./recent-row.js";
 import type { ShardView } from "./shard-view.js";
 
+/** The draft of the documents from `start` up to `end` in a batch. */
+export interface PlacedDraft {
+  readonly start: number;
+  readonly end: number;
+  readonly bytes: Uint8Array;
+}
+
+export interface DraftedBatch extends StoreBatch {
+  /** In the order of the documents. */
+  readonly drafts?: readonly PlacedDraft[];
+}
+
+interface Row {
+  readonly documents: readonly NumberedDocument[];
+  readonly draft?: Uint8Array;
+}
+
 /** Returns the root after the batch. The view stays unchanged, because the transaction can fail. */
 export function writeDocuments(
   view: ShardView,
   writer: BlockWriter,
-  { documents, removedIds, dropMarkersThrough }: StoreBatch,
+  { documents, removedIds, dropMarkersThrough, drafts = [] }: DraftedBatch,
   sizes: BlockSizes,
 ): Root {
   let { recentEnd, documentsCount } = view.root;
@@ -28,21 +45,35 @@ export function writeDocuments(
     removed.add(number);
   }
   for (const { body } of newest.values()) if (body !== undefined) documentsCount++;
-  const pages = pagesOf([...newest.values()], view.root.nextNumber, sizes);
-  if (pages.length === 0 && removed.size > 0) pages.push([]);
-  for (const [at, page] of pages.entries()) {
-    const firstNumber = page[0]?.number ?? view.root.nextNumber;
-    writer.addRecentRow(
-      recentEnd++,
-      encodeRecentRow(at === 0 ? [...removed] : [], firstNumber, page),
-    );
+  let { nextNumber } = view.root;
+  // A draft does not omit a document that its own batch replaces.
+  const usable = newest.size === documents.length ? drafts : [];
+  const rows = [...rowsOf([...newest.values()], usable, nextNumber, sizes)];
+  if (rows.length === 0 && removed.size > 0) rows.push({ documents: [] });
+  for (const [at, row] of rows.entries()) {
+    const removedNumbers = at === 0 ? [...removed] : [];
+    const bytes = encodeRecentRow(removedNumbers, nextNumber, row.documents, row.draft);
+    writer.addRecentRow(recentEnd++, bytes);
+    nextNumber += row.documents.length;
   }
-  return {
-    ...view.root,
-    recentEnd,
-    documentsCount,
-    nextNumber: view.root.nextNumber + newest.size,
-  };
+  return { ...view.root, recentEnd, documentsCount, nextNumber };
+}
+
+function* rowsOf(
+  all: readonly StoredDocument[],
+  drafts: readonly PlacedDraft[],
+  firstNumber: number,
+  sizes: BlockSizes,
+): Generator<Row> {
+  const rowsFor = (start: number, end: number): Row[] =>
+    pagesOf(all.slice(start, end), firstNumber + start, sizes).map((documents) => ({ documents }));
+  let next = 0;
+  for (const { start, end, bytes } of drafts) {
+    yield* rowsFor(next, start);
+    yield { documents: [], draft: bytes };
+    yield* rowsFor(start, (next = end));
+  }
+  yield* rowsFor(next, all.length);
 }
 
 function factsAt(view: ShardView, place: Place): { number: number; isMarker: boolean } {

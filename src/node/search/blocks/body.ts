@@ -9,7 +9,13 @@ import { bufferOf } from "./bytes.js";
 
 const lineFeed = 0x0a;
 
+/** A line of a large request already follows a line feed, so its body shares that memory. */
 export function bodyOf(source: Uint8Array): Uint8Array {
+  const { buffer, byteOffset } = source;
+  if (byteOffset > 0 && buffer.byteLength > Buffer.poolSize) {
+    const line = Buffer.from(buffer, byteOffset - 1, source.length + 1);
+    if (line[0] === lineFeed) return line;
+  }
   const body = Buffer.allocUnsafe(source.length + 1);
   body[0] = lineFeed;
   body.set(source, 1);
@@ -30,7 +36,7 @@ export function parsedSourceOf(body: Uint8Array): JsonObject {
 }
 
 export function textOf(bytes: Uint8Array, start = 0): string {
-  return (Buffer.isBuffer(bytes) ? bytes : bufferOf(bytes)).toString("utf8", start);
+  return bufferOf(bytes).toString("utf8", start);
 }
 
 function sourceStartOf(body: Uint8Array): number {

@@ -1,6 +1,7 @@
 /** Writes and reads the numbers and lists of the disk format. All numbers are whole and not negative. */
 import { Buffer } from "node:buffer";
 import { slotsMax } from "../limits.js";
+import { keepShapeOf } from "./kept-shapes.js";
 
 /** The start and the length of some bytes in a segment. */
 export type Span = readonly [start: number, length: number];
@@ -43,8 +44,8 @@ export class ByteWriter {
   }
 
   bytes(bytes: Uint8Array): void {
-    this.#reserve(bytes.length).set(bytes, this.length);
-    this.length += bytes.length;
+    // From shared memory, `set` copies one byte at a time.
+    this.length += bufferOf(bytes).copy(this.#reserve(bytes.length), this.length);
   }
 
   /** Faster than {@link bytes} for a few bytes. */
@@ -226,6 +227,9 @@ export class ByteReader {
   }
 }
 
+keepShapeOf(ByteWriter, () => new ByteWriter(0));
+keepShapeOf(ByteReader, () => new ByteReader(Buffer.alloc(0)));
+
 /** Replaces each value with its difference from the one before it. */
 export function toGaps<List extends number[] | TypedList>(values: List): List {
   for (let at = values.length - 1; at > 0; at--)
@@ -269,6 +273,7 @@ export function pooledZeros(length: number): Uint8Array {
 
 /** Shares the memory of `bytes`. */
 export function bufferOf(bytes: Uint8Array): Buffer {
+  if (Buffer.isBuffer(bytes)) return bytes;
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 

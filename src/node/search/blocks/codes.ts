@@ -3,9 +3,9 @@
  * this is not a Map: it keeps no strings, and rising keys need no table.
  */
 import { randomInt } from "node:crypto";
-import type { Key } from "../fields/keys.js";
+import { type Key, keyOfText } from "../fields/keys.js";
 import type { Cost } from "./collections.js";
-import { bytesOfKey, KeyList } from "./key-list.js";
+import { bytesOfAscii, bytesOfKey, KeyList } from "./key-list.js";
 import { orderOf } from "./key-order.js";
 
 export interface SortedKeys {
@@ -37,6 +37,14 @@ export class Codes {
     return this.codeOfBytes(bytesOfKey(key), 0, key.length);
   }
 
+  /** Like {@link codeOf} for the key of a text. */
+  codeOfText(text: string): number {
+    const bytes = bytesOfAscii(text);
+    return bytes === undefined
+      ? this.codeOf(keyOfText(text))
+      : this.codeOfBytes(bytes, 0, text.length);
+  }
+
   codeOfBytes(bytes: Uint8Array, start: number, end: number): number {
     const { keys } = this;
     const { count } = keys;
@@ -51,6 +59,12 @@ export class Codes {
     this.#cost.bytes += bytesPerKey + 2 * (end - start);
     if (this.#table !== noTable && 3 * entryLength * count > 2 * this.#table.length) this.#grow();
     return code;
+  }
+
+  /** Returns -1 for an unknown key. */
+  find(key: Key): number {
+    if (this.#table === noTable) this.#createTable();
+    return this.#findOrAdd(bytesOfKey(key), 0, key.length, -1);
   }
 
   /** Returns a function from a position in these keys to a code. It adds only the requested keys. */
@@ -81,16 +95,14 @@ export class Codes {
   }
 
   #findOrAdd(bytes: Uint8Array, start: number, end: number, newCode: number): number {
-    let hash = seed;
-    for (let at = start; at < end; at++)
-      hash = Math.imul(hash ^ (hash >>> 15) ^ (bytes[at] ?? 0), 0x9e3779b1);
-    hash ^= hash >>> 16;
+    const hash = hashOf(bytes, start, end);
     const table = this.#table;
     let at = placeOf(hash, table);
     for (; table[at] !== 0; at = (at + entryLength) & (table.length - 1)) {
       const code = (table[at] ?? 0) - 1;
       if (table[at + 1] === hash && this.keys.compareAt(code, bytes, start, end) === 0) return code;
     }
+    // With the code -1, the entry stays free.
     table[at] = newCode + 1;
     table[at + 1] = hash;
     return newCode;
@@ -105,7 +117,7 @@ export class Codes {
 
   #grow(): void {
     const old = this.#table;
-    const table = new Int32Array(2 * old.length);
+    const table = new Int32Array((old.length < 1024 ? 4 : 2) * old.length);
     for (let from = 0; from < old.length; from += entryLength) {
       if (old[from] === 0) continue;
       let to = placeOf(old[from + 1] ?? 0, table);
@@ -115,6 +127,22 @@ export class Codes {
     }
     this.#table = table;
   }
+}
+
+/** Each step waits for the one before it, so it takes four bytes. */
+function hashOf(bytes: Uint8Array, start: number, end: number): number {
+  let hash = seed ^ (end - start);
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    const low = (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
+    const high = (bytes[at + 2] ?? 0) | ((bytes[at + 3] ?? 0) << 8);
+    // With one product for all four, a change of the highest bit would not depend on the seed.
+    hash =
+      (Math.imul(hash ^ (hash >>> 15) ^ low, 0x9e3779b1) + Math.imul(high ^ seed, 0x85ebca6b)) | 0;
+  }
+  for (; at < end; at++) hash = Math.imul(hash ^ (hash >>> 15) ^ (bytes[at] ?? 0), 0x9e3779b1);
+  hash = Math.imul(hash ^ (hash >>> 15), 0x9e3779b1);
+  return hash ^ (hash >>> 16);
 }
 
 function placeOf(hash: number, { length }: Int32Array): number {

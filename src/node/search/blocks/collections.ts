@@ -5,6 +5,11 @@ export interface Cost {
   bytes: number;
 }
 
+/** Each new buffer has a fixed cost, so a short list grows in larger steps. */
+export function grownLengthOf(length: number): number {
+  return (length < 1024 ? 8 : 2) * length;
+}
+
 /** A list of numbers with up to 32 bits. */
 export class NumberList {
   length = 0;
@@ -29,7 +34,7 @@ export class NumberList {
 
   push(value: number): void {
     if (this.length === this.#values.length) {
-      const larger = new Uint32Array(2 * this.length);
+      const larger = new Uint32Array(grownLengthOf(this.length));
       larger.set(this.#values);
       this.#values = larger;
     }

@@ -42,6 +42,7 @@ export class ColumnsBuilder {
 
   receiverOf(indexers: readonly Indexer[]): Receiver {
     const receivers = indexers.flatMap((indexer) => this.#receiverOf(indexer) ?? []);
+    if (receivers.length === 1 && receivers[0] !== undefined) return receivers[0];
     return (value, source) => {
       for (const receive of receivers) receive(value, source);
     };
@@ -65,6 +66,11 @@ export class ColumnsBuilder {
     const head = column?.builder?.write(writer, slotsCount, column.use);
     if (column !== undefined) column.builder = undefined;
     return head;
+  }
+
+  /** Returns undefined for an empty column. */
+  valuesOf(id: string): ColumnValues | undefined {
+    return this.#columns.get(id)?.builder?.collected();
   }
 
   inMemory(cache: PartCache, slotsCount: number): DerivedColumns {

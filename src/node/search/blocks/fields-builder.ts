@@ -4,15 +4,19 @@
  * later. The signatures omit the others, so a search derives their columns.
  */
 import type { JsonObject } from "../../../common/base/canonical-json.js";
+import { parseJson } from "../../../common/base/exact-number.js";
 import { ignoredColumn, type Indexer, indexersOf, type Shape } from "../fields/indexers.js";
 import { keyOfText } from "../fields/keys.js";
+import { LayoutWalker, type ValueCheckOf } from "../fields/layout-walker.js";
 import { type Mapping, parentsOf } from "../fields/mapping.js";
 import type { ColumnName } from "../fields/rule.js";
 import { type Receiver, SourceWalker } from "../fields/source-walker.js";
+import { type BlockSizes, defaultBlockSizes } from "../limits.js";
 import type { Cost } from "./collections.js";
 import { ColumnsBuilder } from "./columns-builder.js";
 import { type DictionaryHead } from "./dictionary.js";
-import type { IndexedColumn, IndexedFields, NewSlots } from "./indexed-fields.js";
+import type { ColumnValues, IndexedColumn, IndexedFields, NewSlots } from "./indexed-fields.js";
+import { keepShapeOf } from "./kept-shapes.js";
 import { KeyList } from "./key-list.js";
 import { isOutdated, type Sample, samplerOf } from "./samples.js";
 import { Signatures } from "./signatures.js";
@@ -44,6 +48,15 @@ export interface Copying {
   finish(newSlots: NewSlots): void;
 }
 
+export interface CollectedFields {
+  readonly paths: Paths;
+  readonly columns: readonly {
+    readonly id: string;
+    readonly signature: string;
+    readonly values: ColumnValues | undefined;
+  }[];
+}
+
 interface PathShape {
   readonly indexers: readonly Indexer[];
   readonly note: (value: unknown) => void;
@@ -59,6 +72,7 @@ export class FieldsBuilder {
   readonly #cost: Cost;
   readonly #outsidePathsMax: number;
   readonly #walker: SourceWalker;
+  readonly #layouts: LayoutWalker;
   readonly #columns: ColumnsBuilder;
   readonly #samples = new Map<string, Sample[]>();
   /** By shape and path. */
@@ -67,18 +81,38 @@ export class FieldsBuilder {
   /** The paths outside the mapping that get columns. */
   readonly #outside = new Set<string>();
 
-  constructor(mapping: Mapping, cost: Cost, outsidePathsMax: number) {
+  /** @param checkOf For sources that are not validated yet. */
+  constructor(
+    mapping: Mapping,
+    cost: Cost,
+    { outsidePathsMax, layoutStepsMax }: BlockSizes,
+    checkOf: ValueCheckOf = () => () => true,
+  ) {
     this.#mapping = mapping;
     this.#cost = cost;
     this.#outsidePathsMax = outsidePathsMax;
     this.#columns = new ColumnsBuilder(cost);
-    this.#walker = new SourceWalker(mapping, (path, shape) => this.#receiverOf(path, shape));
+    const receiverOf = this.#receiverOf.bind(this);
+    this.#walker = new SourceWalker(mapping, receiverOf);
+    this.#layouts = new LayoutWalker(mapping, receiverOf, checkOf, layoutStepsMax);
+    keepShapeOf(FieldsBuilder, () => new FieldsBuilder(mapping, { bytes: 0 }, defaultBlockSizes));
   }
 
-  /** Slots must rise. */
-  add(slot: number, source: JsonObject): void {
+  /** Slots must rise. With its text, the source is an example for {@link addSimilar}. */
+  add(slot: number, source: JsonObject, text?: string): void {
     this.#columns.slot = slot;
     this.#walker.walk(source);
+    if (text !== undefined) this.#layouts.learn(text, source);
+  }
+
+  /** Like {@link add}. Returns false unless the source has the layout of an example. */
+  addSimilar(slot: number, text: string): boolean {
+    this.#columns.slot = slot;
+    return this.#layouts.walk(text);
+  }
+
+  addValid(slot: number, text: string): void {
+    if (!this.addSimilar(slot, text)) this.add(slot, parseJson(text) as JsonObject, text);
   }
 
   /**
@@ -111,6 +145,16 @@ export class FieldsBuilder {
     }
     const paths = writeAsJson(writer, this.#samples);
     return { paths, columns: writeAsJson(writer, columns), readsRegions: true };
+  }
+
+  /** Replaces {@link write}, and sorts nothing. */
+  collected(): CollectedFields {
+    const columns = [...this.#signatures.entries()].map(({ id, signature }) => ({
+      id,
+      signature,
+      values: this.#columns.valuesOf(id),
+    }));
+    return { paths: [...this.#samples], columns };
   }
 
   #currentColumnsOf(

@@ -10,6 +10,8 @@ export interface IndexedFields {
   readonly costBytes: number;
   /** True if the pages lack some of the documents. */
   readonly hasGaps: boolean;
+  /** A segment rather ends before a draft than within it, where both parts would lose it. */
+  readonly isDraft?: boolean;
   /** The numbers of the calls must rise. */
   slotOf(number: number): number;
   paths(): Iterable<readonly [path: string, samples: readonly Sample[]]>;

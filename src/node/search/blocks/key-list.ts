@@ -1,7 +1,7 @@
 /** Keys as bytes in one buffer. Millions of strings would keep the garbage collector busy. */
 import type { Key } from "../fields/keys.js";
 import { bufferOf } from "./bytes.js";
-import { NumberList } from "./collections.js";
+import { grownLengthOf, NumberList } from "./collections.js";
 
 export class KeyList {
   /** Replaced when it grows. */
@@ -11,6 +11,15 @@ export class KeyList {
   static of(keys: readonly Key[]): KeyList {
     const list = new KeyList();
     for (const key of keys) list.add(bytesOfKey(key), 0, key.length);
+    return list;
+  }
+
+  /** Shares the memory of `bytes`, which has the keys one after the other. */
+  static in(bytes: Uint8Array, lengths: Uint32Array): KeyList {
+    const list = new KeyList(lengths.length, 0);
+    list.bytes = bytes;
+    for (let at = 0, end = 0; at < lengths.length; at++)
+      list.#starts.push((end += lengths[at] ?? 0));
     return list;
   }
 
@@ -32,7 +41,7 @@ export class KeyList {
   add(source: Uint8Array, start: number, end: number): void {
     let to = this.startAt(this.count);
     if (to + end - start > this.bytes.length) {
-      const larger = new Uint8Array(2 * to + end - start);
+      const larger = new Uint8Array(grownLengthOf(to) + end - start);
       larger.set(this.bytes.subarray(0, to));
       this.bytes = larger;
     }
@@ -70,4 +79,12 @@ export function bytesOfKey(key: Key): Uint8Array {
   const bytes = key.length > reused.length ? new Uint8Array(key.length) : reused;
   for (let at = 0; at < key.length; at++) bytes[at] = key.charCodeAt(at);
   return bytes;
+}
+
+/** Like {@link bytesOfKey}. Returns undefined for other characters, and for a long text. */
+export function bytesOfAscii(text: string): Uint8Array | undefined {
+  if (text.length > reused.length) return undefined;
+  let bits = 0;
+  for (let at = 0; at < text.length; at++) bits |= reused[at] = text.charCodeAt(at);
+  return bits < 0x80 ? reused : undefined;
 }

@@ -1,5 +1,6 @@
 /** Sorts different keys by one byte after the other, which needs no comparisons of whole keys. */
-import type { KeyList } from "./key-list.js";
+import { keepShapeOf } from "./kept-shapes.js";
+import { KeyList } from "./key-list.js";
 
 /** For so few keys, sorting by insertion is faster. */
 const insertedCountMax = 12;
@@ -23,6 +24,9 @@ class Sorter {
   readonly #order: Uint32Array;
   readonly #moved: Uint32Array;
   readonly #buckets: Uint16Array;
+  /** The buckets that the last range has used. */
+  #lowest = 0;
+  #highest = 0;
 
   constructor(keys: KeyList, order: Uint32Array) {
     this.open = [0, order.length, 0];
@@ -37,21 +41,11 @@ class Sorter {
     else this.#distribute(start, end, depth);
   }
 
+  /** Each loop has its own method. V8 would compile a long first one before the others have run. */
   #distribute(start: number, end: number, depth: number): void {
-    const keys = this.#keys;
-    const order = this.#order;
-    const buckets = this.#buckets;
-    let lowest = bucketEnds.length;
-    let highest = 0;
-    for (let at = start; at < end; at++) {
-      const key = order[at] ?? 0;
-      const from = keys.startAt(key) + depth;
-      const bucket = from < keys.startAt(key + 1) ? (keys.bytes[from] ?? 0) + 1 : 0;
-      buckets[at] = bucket;
-      bucketEnds[bucket] = (bucketEnds[bucket] ?? 0) + 1;
-      if (bucket < lowest) lowest = bucket;
-      if (bucket > highest) highest = bucket;
-    }
+    this.#count(start, end, depth);
+    const lowest = this.#lowest;
+    const highest = this.#highest;
     for (let bucket = lowest, first = start; bucket <= highest; bucket++) {
       const count = bucketEnds[bucket] ?? 0;
       if (count > 1 && bucket > 0) this.open.push(depth + 1, first + count, first);
@@ -60,6 +54,23 @@ class Sorter {
     }
     if (lowest < highest) this.#move(start, end);
     for (let bucket = lowest; bucket <= highest; bucket++) bucketEnds[bucket] = 0;
+  }
+
+  #count(start: number, end: number, depth: number): void {
+    const keys = this.#keys;
+    const order = this.#order;
+    const buckets = this.#buckets;
+    this.#lowest = bucketEnds.length;
+    this.#highest = 0;
+    for (let at = start; at < end; at++) {
+      const key = order[at] ?? 0;
+      const from = keys.startAt(key) + depth;
+      const bucket = from < keys.startAt(key + 1) ? (keys.bytes[from] ?? 0) + 1 : 0;
+      buckets[at] = bucket;
+      bucketEnds[bucket] = (bucketEnds[bucket] ?? 0) + 1;
+      if (bucket < this.#lowest) this.#lowest = bucket;
+      if (bucket > this.#highest) this.#highest = bucket;
+    }
   }
 
   #move(start: number, end: number): void {
@@ -98,3 +109,5 @@ class Sorter {
     return false;
   }
 }
+
+keepShapeOf(Sorter, () => new Sorter(new KeyList(), new Uint32Array()));

@@ -18,12 +18,8 @@ export function documentAt(view: ShardView, place: Place): NumberedDocument {
 /** Reads the filter of each segment at most once. */
 export function placesOf(view: ShardView, ids: readonly string[]): (Place | undefined)[] {
   const keys = ids.map(keyOfText);
-  const numbers = view.recent.numbersById();
-  const places = keys.map((key): Place | undefined => {
-    const number = numbers.get(key);
-    return number === undefined || view.recent.removed.has(number) ? undefined : number;
-  });
-  const hashes = keys.map(hashOfKey);
+  const places = keys.map((key): Place | undefined => view.recent.numberOf(key));
+  let hashes: readonly number[] | undefined;
   const lowest = keys.reduce((min, key) => (key < min ? key : min), afterAllKeys);
   const highest = keys.reduce((max, key) => (key > max ? key : max), "");
   for (const part of view.sealed) {
@@ -31,6 +27,7 @@ export function placesOf(view: ShardView, ids: readonly string[]): (Place | unde
     if (highest < min || lowest > max) continue;
     if (!places.includes(undefined)) break;
     const filter = part.segment.idFilter();
+    hashes ??= keys.map(hashOfKey);
     for (let at = 0; at < keys.length; at++) {
       if (places[at] !== undefined || !passes(filter, hashes[at] ?? 0)) continue;
       places[at] = placeIn(part, keys[at] ?? "");
@@ -49,7 +46,7 @@ type Entry = readonly [id: Key, place: Place];
 export function* documentsAfterId(view: ShardView, afterId: string): Generator<NumberedDocument> {
   const from = keyAfter(keyOfText(afterId));
   const recent = [...view.recent.numbersById()]
-    .filter(([id, number]) => id >= from && !view.recent.removed.has(number))
+    .filter(([id]) => id >= from)
     .sort(([one], [other]) => (one < other ? -1 : 1));
   /** The next entry of each list, the lowest ID last. */
   const heads: { readonly entry: Entry; readonly rest: Iterator<Entry, undefined> }[] = [];

@@ -5,6 +5,7 @@ import { keyOfText, textOfKey } from "../fields/keys.js";
 import { cachedPageBytesMax } from "../limits.js";
 import { ByteReader, ByteWriter, startAt, toSums } from "./bytes.js";
 import { compressed, decompressed } from "./compression.js";
+import { keepShapeOf } from "./kept-shapes.js";
 
 export interface NumberedDocument extends StoredDocument {
   /** Local to the copy. Each write gets a higher number, and keeps it. */
@@ -106,3 +107,5 @@ export class Page {
     return this.numbers.map((_, at) => this.documentAt(at));
   }
 }
+
+keepShapeOf(Page, () => new Page(encodePage([])));

@@ -1,6 +1,7 @@
 /**
  * A part of a batch that is not sealed yet: a summary and a page. Each thread reads the summaries
- * of all rows, so they are not compressed.
+ * of all rows, so they are not compressed. In format 3, a row with an empty page can end with the
+ * draft for the documents of the next rows.
  */
 import type { Buffer } from "node:buffer";
 import { type Key, keyOfText } from "../fields/keys.js";
@@ -22,15 +23,19 @@ export interface RecentRow extends RowSummary {
   /** The size of the documents without compression. */
   readonly bytes: number;
   readonly encodedPage: Buffer;
+  readonly draft: Buffer | undefined;
 }
+
+const emptyPageLength = encodePage([]).length;
 
 export function encodeRecentRow(
   removedNumbers: readonly number[],
   firstNumber: number,
   documents: readonly NumberedDocument[],
+  draft: Uint8Array = new Uint8Array(),
 ): Buffer {
   const page = encodePage(documents);
-  const writer = new ByteWriter(page.length + 32 * (documents.length + 2));
+  const writer = new ByteWriter(page.length + draft.length + 32 * (documents.length + 2));
   const markers = documents.filter(({ body }) => body === undefined);
   const ids = documents.map(({ id }) => keyOfText(id));
   writer.number(removedNumbers.length);
@@ -44,6 +49,7 @@ export function encodeRecentRow(
   writer.list(ids.map(({ length }) => length));
   for (const id of ids) writer.key(id);
   writer.bytes(page);
+  writer.bytes(draft);
   return writer.written;
 }
 
@@ -59,6 +65,7 @@ export function decodeRecentRow(row: Buffer): RecentRow {
   const idEnds = toSums(reader.list(reader.number()));
   const pageStart = reader.at + (idEnds.at(-1) ?? 0);
   const ids = row.toString("latin1", reader.at, pageStart);
+  const pageEnd = idEnds.length === 0 ? pageStart + emptyPageLength : row.length;
   return {
     removedNumbers,
     markers,
@@ -66,6 +73,7 @@ export function decodeRecentRow(row: Buffer): RecentRow {
     firstNumber,
     ids,
     idEnds,
-    encodedPage: row.subarray(pageStart),
+    encodedPage: row.subarray(pageStart, pageEnd),
+    draft: pageEnd < row.length ? row.subarray(pageEnd) : undefined,
   };
 }

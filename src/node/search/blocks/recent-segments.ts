@@ -3,8 +3,8 @@ import type { Mapping } from "../fields/mapping.js";
 import { type BlockSizes, recentStepBytesMax } from "../limits.js";
 import { bufferOf } from "./bytes.js";
 import { MarkedSegment, markIn } from "./marked-segment.js";
-import type { Page } from "./page.js";
-import { buildSegment, type KeptPage } from "./segment-builder.js";
+import type { RecentPage } from "./recent-documents.js";
+import { buildSegment } from "./segment-builder.js";
 import { SegmentBytes } from "./segment-bytes.js";
 import { Segment } from "./segment.js";
 import type { ShardView } from "./shard-view.js";
@@ -71,33 +71,30 @@ export class RecentSegments {
   #addRun(mapping: Mapping, sizes: BlockSizes, onPage: () => void): void {
     const view = this.#view;
     const firstNewKey = this.#endKey;
-    const pages: Page[] = [];
-    let share = 0;
-    while (share < 1 && firstNewKey + pages.length < view.root.recentEnd) {
-      const page = view.recent.page(firstNewKey + pages.length);
-      pages.push(page);
-      share += Math.max(
-        page.numbers.length / sizes.blockChangesCount,
-        page.bytes / sizes.blockBytes,
-      );
-    }
+    const { pages, share: newShare } = nextBlockOf(view.recent.pagesFrom(firstNewKey), sizes);
+    let share = newShare;
     for (let last = this.#runs.at(-1); last !== undefined; last = this.#runs.at(-1)) {
       if (last.share > 2 * share || last.share + share > joinedShareMax) break;
       share += last.share;
       this.#dropLast();
     }
     const startKey = this.#endKey;
-    for (let key = firstNewKey - 1; key >= startKey; key--) pages.unshift(view.recent.page(key));
-    // Removed documents stay, so that all threads compute the same scores.
-    const { segment: built, rest } = buildSegment(
-      allDocumentsIn(pages, startKey, onPage),
-      mapping,
-      {
-        ...sizes,
-        sampleBytes: 0,
-        segmentCostBytesMax: Math.min(sizes.segmentCostBytesMax, recentStepBytesMax),
-      },
-    );
+    function* allPages(): Generator<RecentPage> {
+      for (const earlier of startKey < firstNewKey ? view.recent.pagesFrom(startKey) : []) {
+        onPage();
+        yield earlier;
+        if (earlier.endKey >= firstNewKey) break;
+      }
+      for (const page of pages) {
+        onPage();
+        yield page;
+      }
+    }
+    const { segment: built, rest } = buildSegment(allPages(), mapping, {
+      ...sizes,
+      sampleBytes: 0,
+      segmentCostBytesMax: Math.min(sizes.segmentCostBytesMax, recentStepBytesMax),
+    });
     const segments = (built === undefined ? [] : [built]).map(
       (one) =>
         new MarkedSegment(new Segment(SegmentBytes.inMemory(view.cache, bufferOf(one.bytes)), one)),
@@ -106,7 +103,7 @@ export class RecentSegments {
     // A full segment must never be indexed again, or the next call would end at the same row.
     if (rest !== undefined) share = 1;
     this.#runs.push({ startKey, share, segments, bytes: built?.bytes.length ?? 0 });
-    this.#endKey = rest?.key ?? startKey + pages.length;
+    this.#endKey = rest?.key ?? pages.at(-1)?.endKey ?? view.root.recentEnd;
   }
 
   #dropLast(): void {
@@ -117,13 +114,18 @@ export class RecentSegments {
   }
 }
 
-function* allDocumentsIn(
-  pages: readonly Page[],
-  startKey: number,
-  onPage: () => void,
-): Generator<KeptPage & { readonly key: number }> {
-  for (const [at, page] of pages.entries()) {
-    onPage();
-    yield { page, documents: page.documents(), key: startKey + at };
+/** Removed documents stay, so that all threads compute the same scores. */
+function nextBlockOf(
+  all: Iterable<RecentPage>,
+  sizes: BlockSizes,
+): { pages: RecentPage[]; share: number } {
+  const pages: RecentPage[] = [];
+  let share = 0;
+  for (const next of all) {
+    const { numbers, bytes } = next.page;
+    pages.push(next);
+    share += Math.max(numbers.length / sizes.blockChangesCount, bytes / sizes.blockBytes);
+    if (share >= 1 && !next.isWithinDraft) break;
   }
+  return { pages, share };
 }

@@ -6,12 +6,13 @@ import { assert, assertDefined } from "../../../common/base/assert.js";
 import { keyOfNumber, keyOfText } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import { type BlockSizes, slotsMax } from "../limits.js";
-import { parsedSourceOf } from "./body.js";
+import { sourceTextOf } from "./body.js";
 import { type Span, SegmentWriter, type SegmentFormat, ByteWriter } from "./bytes.js";
 import { type Cost, NumberList } from "./collections.js";
 import { type DictionaryHead } from "./dictionary.js";
 import { type Copying, FieldsBuilder, type FieldsHead } from "./fields-builder.js";
 import type { IndexedFields, NewSlots } from "./indexed-fields.js";
+import { keepShapeOf } from "./kept-shapes.js";
 import { KeyList } from "./key-list.js";
 import { hashOfKey, bloomFilterOf } from "./bloom-filter.js";
 import { bytesOf, encodePage, type NumberedDocument, type Page } from "./page.js";
@@ -114,7 +115,8 @@ class SegmentBuilder {
   constructor(mapping: Mapping, sizes: BlockSizes, writer: SegmentWriter) {
     this.#writer = writer;
     this.#sizes = sizes;
-    this.#fields = new FieldsBuilder(mapping, this.#cost, sizes.outsidePathsMax);
+    this.#fields = new FieldsBuilder(mapping, this.#cost, sizes);
+    keepShapeOf(SegmentBuilder, () => new SegmentBuilder(mapping, sizes, new SegmentWriter()));
   }
 
   hasSpaceFor({ documents, indexed }: KeptPage): boolean {
@@ -122,8 +124,9 @@ class SegmentBuilder {
     if (indexed !== this.#origin?.indexed) this.#copyColumns();
     // The list of paths is already that of all its documents.
     if (this.#origin?.copying.needsSources === false) return true;
-    const slotsCount = this.#numbers.length + documents.length;
-    const costBytes = this.#cost.bytes + this.#uncopiedBytes;
+    const draft = indexed?.isDraft === true && this.#origin === undefined ? indexed : undefined;
+    const slotsCount = this.#numbers.length + (draft?.slotsCount ?? documents.length);
+    const costBytes = this.#cost.bytes + (draft?.costBytes ?? this.#uncopiedBytes);
     return slotsCount <= segmentSlotsMax && costBytes <= segmentCostBytesMax;
   }
 
@@ -228,7 +231,8 @@ class SegmentBuilder {
   }
 
   #addBody(slot: number, body: Uint8Array): void {
-    if (this.#origin?.copying.needsSources !== false) this.#fields.add(slot, parsedSourceOf(body));
+    if (this.#origin?.copying.needsSources !== false)
+      this.#fields.addValid(slot, sourceTextOf(body));
     const missingBytes = this.#sizes.sampleBytes - this.#sourcesBytes;
     if (missingBytes > 0) this.#firstBodies.bytes(body.subarray(0, missingBytes));
     this.#sourcesBytes += body.length;

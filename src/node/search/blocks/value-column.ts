@@ -21,6 +21,7 @@ import type { ColumnValues, NewSlots } from "./indexed-fields.js";
 import type { KeyList } from "./key-list.js";
 import type { DictionaryHead, Dictionary, DictionaryEntry } from "./dictionary.js";
 import type { SegmentBytes } from "./segment-bytes.js";
+import { keepShapeOf } from "./kept-shapes.js";
 import { KeyDictionary, writeDictionary } from "./key-dictionary.js";
 import { NumberDictionary, writeNumbers } from "./number-dictionary.js";
 
@@ -76,6 +77,11 @@ export class ValueColumnBuilder {
       if (slot >= 0) this.#addCode(slot, codeOf(codes[at] ?? 0));
     }
     this.#hasRepeats ||= hasRepeats;
+  }
+
+  collected(): ColumnValues {
+    const [codes, slots] = [this.#values.values, this.#slots.values];
+    return { keys: this.#codes.keys, codes, slots, hasRepeats: this.#hasRepeats };
   }
 
   #addCode(slot: number, code: number): void {
@@ -158,6 +164,8 @@ export class ValueColumnBuilder {
     };
   }
 }
+
+keepShapeOf(ValueColumnBuilder, () => new ValueColumnBuilder({ bytes: 0 }));
 
 function rises(ordinals: TypedList): boolean {
   for (let at = 1; at < ordinals.length; at++)

@@ -4,7 +4,6 @@
  * column are the lengths of the documents.
  */
 import { assertDefined } from "../../../common/base/assert.js";
-import { keyOfText } from "../fields/keys.js";
 import { fieldWordsMax } from "../limits.js";
 import type { Analyzer, OnWord } from "../words/analyzers.js";
 import {
@@ -20,6 +19,7 @@ import { Codes } from "./codes.js";
 import type { ColumnValues, NewSlots } from "./indexed-fields.js";
 import { type DictionaryEntry } from "./dictionary.js";
 import { byteLengthOf, type Column, type ColumnHead, writeLists } from "./value-column.js";
+import { keepShapeOf } from "./kept-shapes.js";
 import { writeDictionary } from "./key-dictionary.js";
 
 export const bytesPerWord = 20;
@@ -89,7 +89,7 @@ export class WordColumnBuilder {
     const position = Math.min(this.#firstPosition + offset, positionMax);
     if (position !== this.#lastPosition) this.#length++;
     this.#lastPosition = position;
-    this.#push(this.#codes.codeOf(keyOfText(word)), this.#slot, position);
+    this.#push(this.#codes.codeOfText(word), this.#slot, position);
   };
 
   readonly #onFirstOccurrence: OnWord = (word, ...place) => {
@@ -114,6 +114,17 @@ export class WordColumnBuilder {
       this.#lengths.push(lengthCodes[at] ?? 0);
     }
     this.#cost.bytes += bytesPerWord * (this.#words.length - before);
+  }
+
+  collected(): ColumnValues {
+    this.#continueAt(-1);
+    const words = {
+      positions: this.#positions.values,
+      documentSlots: this.#slots.values,
+      lengthCodes: this.#lengths.values,
+    };
+    const [codes, slots] = [this.#words.values, this.#wordSlots.values];
+    return { keys: this.#codes.keys, codes, slots, words };
   }
 
   #push(code: number, slot: number, position: number): void {
@@ -172,6 +183,8 @@ export class WordColumnBuilder {
     return { ends, slots, positions };
   }
 }
+
+keepShapeOf(WordColumnBuilder, () => new WordColumnBuilder({ bytes: 0 }));
 
 /** The returned function writes the list of a word, and returns the number of its documents. */
 function listWriter(

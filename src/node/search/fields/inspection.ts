@@ -11,7 +11,15 @@ import {
 } from "../limits.js";
 import { invalidValue, mapperError, preview, RequestError } from "../request-error.js";
 import { GramsBudget } from "./grams-budget.js";
-import { type Field, hasMembers, isStrict, type Mapping, parentsOf } from "./mapping.js";
+import type { ValueCheck } from "./layout-walker.js";
+import {
+  type Field,
+  hasMembers,
+  isStrict,
+  type Mapping,
+  parentsOf,
+  withMultiFields,
+} from "./mapping.js";
 import { guessMarkOf, type Rule } from "./rule.js";
 import { isScalar } from "./scalars.js";
 import { exactValueOf, integerRanges, keyOf, roundedFor } from "./values.js";
@@ -240,6 +248,33 @@ export class Inspection {
     const mappingJson = known?.mappingJson ?? JSON.stringify({ type: json["type"] ?? "object" });
     this.#newFields.set(name, { name, mappingJson, isMixed: true });
   }
+}
+
+/**
+ * Returns a check for the values at a path. If an inspection has found nothing in a document, it
+ * finds nothing in one with other values that pass these checks.
+ */
+export function valueCheckOf(mapping: Mapping, path: string): ValueCheck | undefined {
+  const field = mapping.fieldAt(path);
+  if (mapping.copyTargetsOf(path).length > 0) return undefined;
+  if (field.is === "stored") return () => true;
+  if (field.is !== "value" || field.rule.name !== path || field.rule.makesGrams) return undefined;
+  const { rule } = field;
+  if (rule.copyTargets.length > 0) return undefined;
+  if (path === mapping.rules.timestampField) {
+    const isDate: ValueCheck = (value) => value !== null && typeof keyOf(rule, value) === "string";
+    return rule.multiFields.length === 0 ? isDate : undefined;
+  }
+  const check: ValueCheck = rule.isGuessed
+    ? (value) => !isInfinite(value) && fitsGuess(rule, value)
+    : (value) => problemOf(rule, path, value) === undefined;
+  if (!withMultiFields(rule).every(takesEachShortText)) return check;
+  return (value) =>
+    (typeof value === "string" && 3 * value.length <= keywordBytesMax) || check(value);
+}
+
+function takesEachShortText({ type, kind, normalizer }: Rule): boolean {
+  return kind === "text" || (type === "keyword" && kind === "keyword" && normalizer === undefined);
 }
 
 /** Guesses are slow. For a full mapping, one is enough to get the warning of the masters. */

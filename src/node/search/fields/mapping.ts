@@ -37,6 +37,8 @@ export class Mapping {
   readonly implied: Rule[] = [];
   /** Outside the mapping, only n-grams cause ignored values, and they need a custom analyzer. */
   readonly hasCustomAnalyzers: boolean;
+  /** False if no analyzer can create n-grams. */
+  readonly mayHaveGrams: boolean;
   /** Includes objects and multi-fields, like the limit of the masters. */
   readonly fieldsCount: number;
   readonly #context: RuleContext;
@@ -55,6 +57,7 @@ export class Mapping {
     this.hasCustomAnalyzers = Object.keys(settings).some((key) =>
       key.startsWith("index.analysis."),
     );
+    this.mayHaveGrams = Object.values(settings).some((value) => /gram/i.test(value));
     this.#context = {
       settings,
       analyzers: new Analyzers(settings),

@@ -135,7 +135,10 @@ function halfFloatOf(value: number): number {
 }
 
 export function isNumeric(text: string): boolean {
-  return text.charCodeAt(0) <= 0x39 && /^[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/.test(text);
+  // Most other texts fail these faster checks, also addresses and versions.
+  if (text.charCodeAt(0) > 0x39 || text.charCodeAt(text.length - 1) > 0x39) return false;
+  if (text.includes(".", text.indexOf(".") + 1)) return false;
+  return /^[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/.test(text);
 }
 
 /** Reads a finite number, also from a string. Integers of up to 64 bits keep all their digits. */

@@ -1,6 +1,11 @@
 /** Runs a search on the segments of one copy. */
 import { assertDefined } from "../../../common/base/assert.js";
-import { type AggregatedShard, evaluateAggregations } from "../aggregations/evaluate.js";
+import {
+  type AggregatedShard,
+  evaluateAggregations,
+  evaluateSlice,
+  type Slice,
+} from "../aggregations/evaluate.js";
 import type { MarkedSegment } from "../blocks/marked-segment.js";
 import { SegmentFields } from "../blocks/segment-fields.js";
 import { detailsFinderOf } from "../details/hit-details.js";
@@ -37,6 +42,8 @@ export interface SearchedShard {
   readonly nowMs: number;
   /** Differs for each other copy, and after a restart. If omitted, all hits are whole. */
   readonly storeId?: string | undefined;
+  /** If it cannot be evaluated, the first slice gives the whole result, and the others none. */
+  readonly slice?: (Slice & { readonly state: string; readonly sealedCount: number }) | undefined;
   /** As in the sizes of blocks. */
   readonly outsidePathsMax: number;
   /** @throws RequestError after the time limit */
@@ -63,8 +70,38 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
   const search = { shard, parts, context, clause };
   if (request.fetched !== undefined) return fetchHits(search, request, request.fetched);
+  const sliced = shard.slice && searchSlice(search, request, shard.slice);
+  if (sliced !== undefined) return sliced;
   if (request.aggregations === undefined) return findHits(search, request);
-  const { matchesCount, ...summaries } = evaluateAggregations(request.aggregations, {
+  const { matchesCount, ...summaries } = evaluateAggregations(
+    request.aggregations,
+    aggregatedShardOf(search, request),
+  );
+  if (request.postFilter !== undefined) return { ...findHits(search, request), ...summaries };
+  const total = Math.min(matchesCount, request.totalMax ?? Infinity);
+  return { ...findHits(search, { ...request, totalMax: 0 }), total, ...summaries };
+}
+
+function searchSlice(
+  search: Search,
+  request: ShardRequest,
+  slice: NonNullable<SearchedShard["slice"]>,
+): ShardResult | undefined {
+  const { aggregations, acceptsSlices, totalMax } = request;
+  const evaluated =
+    aggregations && acceptsSlices === true
+      ? evaluateSlice(aggregations, aggregatedShardOf(search, request), slice)
+      : undefined;
+  if (evaluated === undefined)
+    return slice.position === 0 ? undefined : { kind: "hits", total: 0, hits: [] };
+  const { matchesCount: total, summaries } = evaluated;
+  const found = findHits(search, { ...request, totalMax: 0 });
+  return { ...found, total, summaries, slice: { state: slice.state, totalMax } };
+}
+
+function aggregatedShardOf(search: Search, request: ShardRequest): AggregatedShard {
+  const { shard, parts, context } = search;
+  return {
     parts,
     context,
     request,
@@ -75,10 +112,7 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
         ...inner,
         boost: request.boost,
       }),
-  });
-  if (request.postFilter !== undefined) return { ...findHits(search, request), ...summaries };
-  const total = Math.min(matchesCount, request.totalMax ?? Infinity);
-  return { ...findHits(search, { ...request, totalMax: 0 }), total, ...summaries };
+  };
 }
 
 /** For `top_hits`, which selects among the matches in one bucket. */

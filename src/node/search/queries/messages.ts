@@ -57,6 +57,8 @@ export interface ShardRequest {
   readonly fetched?: { readonly origin: string; readonly numbers: readonly number[] };
   /** If true, the shard may omit the inner aggregations of many terms. */
   readonly defersInner?: boolean | undefined;
+  /** If true, `summaries` can be a list, with one for each slice of the shard. */
+  readonly acceptsSlices?: boolean | undefined;
   /** For each deferrable aggregation: the only terms that need their inner aggregations. */
   readonly innerKeys?: readonly (readonly Key[])[];
 }
@@ -133,6 +135,8 @@ export type ShardResult =
       readonly origin?: string;
       /** True if the shard has omitted inner aggregations. */
       readonly lacksInner?: true;
+      /** Only within a node, for the result of a slice: the state of the copy, and `totalMax`. */
+      readonly slice?: { readonly state: string; readonly totalMax?: number | undefined };
     }
   /** The request is invalid, or it took too long. Then the type is `timeout_exception`. */
   | {
@@ -253,4 +257,9 @@ export function searchIdIn(request: Uint8Array): number | undefined {
   return start < name.length
     ? undefined
     : Number.parseInt(bytes.toString("latin1", start, start + 16), 10);
+}
+
+/** Like {@link searchIdIn}, it can be wrong. */
+export function mayAcceptSlices(request: Uint8Array): boolean {
+  return bufferOf(request).includes('"acceptsSlices":true');
 }

@@ -21,6 +21,8 @@ import type { DataNodeOptions } from "../../library/data-node-options.js";
 import type { PlainTextRole } from "../../library/network/node-tls.js";
 import type { TlsPaths } from "../../../common/security/tls/tls-files.js";
 import { clientPatterns, pickRepositories, repositorySettings } from "./repositories.js";
+import { type Machine, ownMachine, pickResources } from "./resources.js";
+import type { Resources } from "../sizing.js";
 import { settings } from "./settings.js";
 
 export interface NodeConfig {
@@ -32,6 +34,7 @@ export interface NodeConfig {
     readonly corsOrigins: readonly string[];
   };
   readonly plainRoles: readonly PlainTextRole[];
+  readonly resources: Resources;
   readonly logLevel: LogLevel;
 }
 
@@ -81,6 +84,7 @@ override variables, and variables override the file.
 export function loadNodeConfig(
   sources: ConfigSources,
   version: string,
+  machine: Machine = ownMachine(),
 ): LoadedConfig | { readonly command: "help" } | { readonly command: "version" } {
   const { command, flags } = parseCommandLine(sources.argv, "quidditch-node", () => flagHelps);
   if (command === "help" || command === "version") return { command };
@@ -89,7 +93,10 @@ export function loadNodeConfig(
   const keys = { known, patterns: clientPatterns, withoutEffect: new Map<string, string>() };
   const content = parseFile(file?.path ?? "", file?.text ?? "", keys, sources.env);
   const picker = new Picker(flags, withoutServiceLinks(sources.env), content);
-  const config = pickConfig(picker, content, sources.hostname, version);
+  const config = {
+    ...pickConfig(picker, content, sources.hostname, version),
+    resources: pickResources(picker, machine),
+  };
   if (
     command !== "health" &&
     config.node.masters.length === 0 &&
@@ -108,7 +115,7 @@ function pickConfig(
   file: FileContent,
   hostname: string,
   version: string,
-): NodeConfig {
+): Omit<NodeConfig, "resources"> {
   const nodeId = picker.pick(settings.nodeId, hostname);
   const masters = (picker.pick(settings.masters, undefined) ?? []).map(hostPortText);
   const dataDir = picker.pick(settings.dataDir);

@@ -16,6 +16,8 @@ interface SettingsTable extends ServerSettings {
   readonly tier: Setting<string>;
   readonly labels: Setting<readonly Label[]>;
   readonly maxShards: DefaultedSetting<number>;
+  readonly memory: Setting<number>;
+  readonly threads: Setting<number>;
   readonly recoveryBytesPerSec: DefaultedSetting<number>;
   readonly caFile: Setting<string>;
   readonly certFile: Setting<string>;
@@ -138,6 +140,22 @@ export const settings: SettingsTable = {
     parse: values.wholeNumber(0, 2 ** 31 - 1),
     fallback: 0,
     help: "maximum number of copies on this node; 0 means no limit",
+  },
+  memory: {
+    ...named("memory", "SIZE"),
+    parse: values.sizeBytes(0, 2 ** 44),
+    show: values.sizeText,
+    without: "the limit of the cgroup, otherwise a quarter of the machine and at least 1GiB",
+    example: "8GiB",
+    help: "memory for which the node sizes its caches and budgets",
+    more: "Leave the rest to the system, which caches the files. 0 means the default.",
+  },
+  threads: {
+    ...named("threads", "N"),
+    parse: values.wholeNumber(1, 256),
+    without: "the number of cores, and at most one for each 512MiB of `memory`",
+    example: "8",
+    help: "number of cores for which the node sizes its pools of threads",
   },
   recoveryBytesPerSec: {
     ...named("recovery_bytes_per_sec", "SIZE"),

@@ -8,8 +8,8 @@ import {
   droppedStatementsLengthMax,
   keptParameterBytesMax,
   keptStatementsCountMax,
-  pageCacheBytes,
 } from "../limits.js";
+import { ownSizing } from "../sizing.js";
 import { sqliteCodeOf, sqliteCodes } from "./failures.js";
 
 export type SqlValue = string | number | bigint | Uint8Array | null;
@@ -23,7 +23,6 @@ const cachedLengthMax = 4000;
 
 const settings = `
   PRAGMA synchronous = FULL;
-  PRAGMA cache_size = -${pageCacheBytes / 1024};
   PRAGMA cell_size_check = ON;
   PRAGMA wal_autocheckpoint = 2000;
   PRAGMA journal_size_limit = ${16 * 2 ** 20};`;
@@ -74,6 +73,7 @@ export class Connection {
     this.database = openDatabase(path);
     try {
       this.database.exec(settings);
+      this.database.exec(`PRAGMA cache_size = -${Math.floor(ownSizing().pageCacheBytes / 1024)}`);
       this.#verify();
       if (setup !== undefined) this.row(setup);
     } catch (error) {

@@ -24,17 +24,19 @@ export function changeLog(connection: Connection, before: LogRange, batch: Store
   for (const { position, requestId, bytes: plain } of batch.log) {
     if (logStart >= logEnd) [logStart, logEnd] = [position, position];
     assert(position === logEnd++, "the positions of a log are consecutive");
-    const bytes = compressed(plain);
-    const checksum = checksumOf(requestId, position, bytes);
-    connection.run(
-      "INSERT INTO log VALUES (?, ?, ?, ?)",
-      position,
-      checksum,
-      Buffer.from(requestId),
-      bytes,
-    );
+    writeRecord(connection, { position, requestId, bytes: compressed(plain) });
   }
   return { logStart, logEnd };
+}
+
+/** The bytes must be compressed. */
+export function writeRecord(
+  connection: Connection,
+  { position, requestId, bytes }: LogRecord,
+): void {
+  const checksum = checksumOf(requestId, position, bytes);
+  const id = Buffer.from(requestId);
+  connection.run("INSERT INTO log VALUES (?, ?, ?, ?)", position, checksum, id, bytes);
 }
 
 export function readLog(connection: Connection, after: number, bytesTarget: number): LogRecord[] {
@@ -82,13 +84,21 @@ function wrongIndex(): DamagedStoreError {
 }
 
 function recordAt(connection: Connection, position: number): LogRecord {
+  const { requestId, bytes } = storedRecordAt(connection, position);
+  return { position, requestId, bytes: decompressed(bytes) };
+}
+
+/** The bytes are compressed. @throws DamagedStoreError */
+export function storedRecordAt(
+  connection: Connection,
+  position: number,
+): { readonly requestId: string; readonly bytes: Buffer } {
   const select = "SELECT checksum, request_id, bytes FROM log WHERE key = ?";
   const [checksum, id, bytes] = connection.row(select, position) ?? [];
   if (id instanceof Uint8Array && bytes instanceof Uint8Array) {
     const requestId = textOf(id);
-    if (checksum === checksumOf(requestId, position, bytes)) {
-      return { position, requestId, bytes: decompressed(bufferOf(bytes)) };
-    }
+    if (checksum === checksumOf(requestId, position, bytes))
+      return { requestId, bytes: bufferOf(bytes) };
   }
   throw new DamagedStoreError("a log record is missing or has a wrong checksum");
 }

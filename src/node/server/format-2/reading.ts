@@ -1,5 +1,6 @@
 /** Reads and searches the documents of a copy. */
 import type { NewField, StoredDocument } from "../../library/engine.js";
+import type { Slice } from "../../search/aggregations/evaluate.js";
 import type { Root } from "../../search/blocks/layout.js";
 import { documentAt, documentsAfterId, placesOf } from "../../search/blocks/lookups.js";
 import { newFieldsIn } from "../../search/blocks/stored-fields.js";
@@ -66,6 +67,7 @@ export interface ReadOptions {
   /** An earlier state to search. */
   readonly pinned?: Root;
   readonly storeId?: string;
+  readonly slice?: Slice;
 }
 
 /** @throws RequestError */
@@ -73,18 +75,23 @@ export function search(
   connection: Connection,
   request: ShardRequest,
   mapping: Mapping,
-  { untilMs, sizes, pinned, storeId }: ReadOptions,
+  { untilMs, sizes, pinned, storeId, slice }: ReadOptions,
 ): ShardResult {
   const checkTime = timeCheckOf(request, untilMs);
   const { nowMs = Date.now() } = request;
-  return withView(connection, pinned, ({ recent, state }) => {
+  return withView(connection, pinned, ({ recent, state, view }) => {
     sizeCacheForSearches();
     const segments = recent.all(mapping, sizes, checkTime, requireUninterrupted);
     const { documentsCount } = state.root;
     const { outsidePathsMax } = sizes;
     const shard = { segments, documentsCount, mapping, nowMs, outsidePathsMax, checkTime };
     try {
-      return searchSegments({ ...shard, storeId }, request);
+      const named = slice && {
+        ...slice,
+        state: JSON.stringify(state.root),
+        sealedCount: view.sealed.length,
+      };
+      return searchSegments({ ...shard, storeId, slice: named }, request);
     } catch (error) {
       // A pinned state keeps its segments.
       if (!(error instanceof PendingColumnError) || pinned !== undefined) throw error;

@@ -28,7 +28,12 @@ export function readRow(connection: Connection, table: Table, key: number): Buff
   );
 }
 
-function writeRow(connection: Connection, table: Table, key: number, bytes: Uint8Array): void {
+export function writeRow(
+  connection: Connection,
+  table: Table,
+  key: number,
+  bytes: Uint8Array,
+): void {
   connection.run(statements[table].replace, key, checksumOf(table, key, bytes), bytes);
 }
 

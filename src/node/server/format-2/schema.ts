@@ -21,6 +21,8 @@ export interface State {
   /** The log has the positions from the start up to, but not including, the end. */
   readonly logStart: number;
   readonly logEnd: number;
+  /** Only in format 3. If true, all rows of the other tables belong to an incomplete image. */
+  readonly hasImageParts?: true | undefined;
 }
 
 export function checksumOf(label: string, key: number, bytes: Uint8Array): number {

@@ -4,12 +4,8 @@ import { guideShareMax, PartCache } from "../../search/blocks/part-cache.js";
 import { RecentSegments } from "../../search/blocks/recent-segments.js";
 import { ShardView } from "../../search/blocks/shard-view.js";
 import type { Connection } from "../database/connection.js";
-import {
-  cachedBytesPerDocument,
-  cachedPartsBytesMax,
-  searchedPartsBytesMax,
-  viewsBytesMax,
-} from "../limits.js";
+import { viewsBytesMax } from "../limits.js";
+import { ownSizing } from "../sizing.js";
 import { readState, RowReader } from "./rows.js";
 import type { State } from "./schema.js";
 
@@ -30,7 +26,7 @@ type ViewKey = Connection | Root;
 const pinnedViewsCountMax = 8;
 /** The roots that can have a view, the oldest first. */
 const pinnedRoots = new WeakMap<Connection, Root[]>();
-const cache = new PartCache(cachedPartsBytesMax);
+const cache = new PartCache(ownSizing().cacheBytes);
 /** The least recently used first. */
 const views = new Map<ViewKey, Kept>();
 let totalBytes = 0;
@@ -69,16 +65,18 @@ export function forgetView(connection: Connection): void {
 }
 
 export function sizeCacheForSearches(): void {
-  const bytes = Math.min(cachedBytesPerDocument * totalDocumentsCount, searchedPartsBytesMax);
-  cache.bytesMax = Math.max(cachedPartsBytesMax, hasSpareMemory ? bytes : 0);
+  const { cacheBytes, searchCacheBytes, searchCacheBytesPerDocument } = ownSizing();
+  const bytes = Math.min(searchCacheBytesPerDocument * totalDocumentsCount, searchCacheBytes);
+  cache.bytesMax = Math.max(cacheBytes, hasSpareMemory ? bytes : 0);
 }
 
 /** Large requests need the memory more than the caches do. */
 export function limitCache(memory: "spare" | "scarce" | "exhausted"): void {
+  const { cacheBytes } = ownSizing();
   hasSpareMemory = memory === "spare";
-  if (memory === "scarce") cache.shrinkTo(cachedPartsBytesMax);
-  const guideBytes = Math.min(cache.guideBytes, guideShareMax * cachedPartsBytesMax);
-  if (memory === "exhausted") cache.shrinkTo(Math.max(guideBytes, cachedPartsBytesMax / 8));
+  if (memory === "scarce") cache.shrinkTo(cacheBytes);
+  const guideBytes = Math.min(cache.guideBytes, guideShareMax * cacheBytes);
+  if (memory === "exhausted") cache.shrinkTo(Math.max(guideBytes, cacheBytes / 8));
 }
 
 function isSameRoot(one: Root, other: Root): boolean {

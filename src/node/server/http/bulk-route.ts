@@ -32,7 +32,7 @@ import {
   wordOf,
 } from "../requests/options.js";
 import { runSliced } from "../requests/sliced.js";
-import { withoutMarks } from "./bodies.js";
+import { Lines } from "./lines.js";
 import { withItems } from "./responses.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import {
@@ -73,7 +73,7 @@ const optionKeys = [
 ];
 const lineFeed = 0x0a;
 const openingBrace = 0x7b;
-const carriageReturn = 0x0d;
+const repeatedItemsPerStepCount = 256;
 /** Each item of a response is longer. */
 const itemLengthMin = 64;
 
@@ -143,34 +143,41 @@ function* itemsOf(request: RouteRequest): Steps<Item[]> {
     throw illegalArgument("The bulk request must be terminated by a newline [\\n]");
   }
   const items: Item[] = [];
-  const lines = linesOf(body);
-  for (const { bytes, number } of lines) {
+  const lines = new Lines(body);
+  let repeated: { readonly line: Buffer; readonly item: Item } | undefined;
+  while (lines.hasMore) {
+    if (repeated !== undefined && lines.skip(repeated.line)) {
+      if (items.length % repeatedItemsPerStepCount === 0) yield;
+      const { item, line } = repeated;
+      request.hold(itemBytes + line.length);
+      addTo(items, { ...item, id: newDocumentId(), source: sourceAfter(lines) });
+      continue;
+    }
     yield;
-    const action = actionOf(bytes, number);
+    const line = lines.next();
+    const action = actionOf(line, lines.number);
     if (action === undefined) continue;
-    const source = action.verb === "delete" ? undefined : lines.next().value?.bytes;
-    if (action.verb !== "delete" && source === undefined) {
-      throw invalidRequest(`the action in line [${number}] needs a document in the next line`);
-    }
+    const source = action.verb === "delete" ? undefined : sourceAfter(lines);
     // The item has a copy of its names, and an update has one of its source.
-    request.hold(itemBytes + bytes.length + (action.verb === "update" ? (source?.length ?? 0) : 0));
-    if (items.push(yield* itemOf(action, source, defaults)) > bulkItemsMax) {
-      const text = `the request has more than ${bulkItemsMax} actions; split it into smaller requests`;
-      throw new RestError(413, "parse_exception", text);
-    }
+    request.hold(itemBytes + line.length + (action.verb === "update" ? (source?.length ?? 0) : 0));
+    const item = yield* itemOf(action, source, defaults);
+    addTo(items, item);
+    // A log shipper usually sends the same action for each document.
+    repeated = item.hasNewId ? { line, item } : undefined;
   }
   if (items.length === 0) throw invalidRequest("no requests added");
   return items;
 }
 
-function* linesOf(body: Buffer): Generator<{ bytes: Buffer; number: number }, undefined> {
-  for (let start = 0, number = 1; start < body.length; number += 1) {
-    const end = body.indexOf(lineFeed, start);
-    const isWindows = end > start && body[end - 1] === carriageReturn;
-    yield { bytes: withoutMarks(body.subarray(start, isWindows ? end - 1 : end)), number };
-    start = end + 1;
-  }
-  return undefined;
+function sourceAfter(lines: Lines): Buffer {
+  if (lines.hasMore) return lines.next();
+  throw invalidRequest(`the action in line [${lines.number}] needs a document in the next line`);
+}
+
+function addTo(items: Item[], item: Item): void {
+  if (items.push(item) <= bulkItemsMax) return;
+  const text = `the request has more than ${bulkItemsMax} actions; split it into smaller requests`;
+  throw new RestError(413, "parse_exception", text);
 }
 
 /** True if the line has only white space and comments. */

@@ -27,7 +27,12 @@ export function withAggregationLimits(options: SearchOptions, { view }: RouteDep
   if (shardRequest.aggregations === undefined) return options;
   const bucketsCountMax = Number(view.settings["search.max_buckets"] ?? defaultBucketsCountMax);
   const aggregations = { ...shardRequest.aggregations, bucketsCountMax };
-  return { ...options, shardRequest: { ...shardRequest, aggregations, nowMs: Date.now() } };
+  const hasOnlyAggregations = shardRequest.size === 0 && shardRequest.postFilter === undefined;
+  const acceptsSlices = hasOnlyAggregations && options.aggregations?.tree.isDivisible;
+  return {
+    ...options,
+    shardRequest: { ...shardRequest, aggregations, acceptsSlices, nowMs: Date.now() },
+  };
 }
 
 /** Returns undefined if the response has no aggregations. @throws RestError */

@@ -144,18 +144,18 @@ export function writtenText(
   // In a bulk request, OpenSearch reports the copies also for an update without effect.
   const isNoop = result === "noop" && !isBulk;
   const total = isNoop ? 0 : index.replicasCount + 1;
-  const fields = {
-    _index: index.name,
-    _id: id,
-    _version: written.version,
-    result,
-    forced_refresh: (refresh === "true" || refresh === "") && !isNoop ? true : undefined,
-    _shards: { total, successful: Math.min(total, copiesCount), failed: 0 },
-    _seq_no: sequence,
-    _primary_term: term,
-    status: isBulk ? statusOf(written) : undefined,
-  };
-  if (sourceText === undefined) return JSON.stringify(fields);
+  const isForced = (refresh === "true" || refresh === "") && !isNoop;
+  // For a bulk request, this is several times faster than an object.
+  const start =
+    `{"_index":${quoted(index.name)},"_id":${quoted(id)},"_version":${written.version},` +
+    `"result":"${result}",${isForced ? '"forced_refresh":true,' : ""}` +
+    `"_shards":{"total":${total},"successful":${Math.min(total, copiesCount)},"failed":0},` +
+    `"_seq_no":${sequence},"_primary_term":${term}${isBulk ? `,"status":${statusOf(written)}` : ""}`;
+  if (sourceText === undefined) return `${start}}`;
   const found = { _seq_no: sequence, _primary_term: term, found: true };
-  return withRawMember(fields, "get", withRawMember(found, "_source", sourceText));
+  return `${start},"get":${withRawMember(found, "_source", sourceText)}}`;
+}
+
+function quoted(text: string): string {
+  return /[^\w.-]/.test(text) ? JSON.stringify(text) : `"${text}"`;
 }

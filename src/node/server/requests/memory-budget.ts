@@ -1,6 +1,7 @@
 /** Limits the memory of all running requests together, on both ports. */
 import { RestError } from "../../../common/rest/errors.js";
-import { heldBytesMax, reservedHeldBytes, smallRequestBytesMax } from "../limits.js";
+import { reservedHeldBytes, smallRequestBytesMax } from "../limits.js";
+import { ownSizing } from "../sizing.js";
 
 /** Counts more bytes as used, or fewer if the number is negative. @throws RestError with status 429 */
 export type Hold = (bytes: number) => void;
@@ -15,6 +16,8 @@ export interface Lease {
 }
 
 export class MemoryBudget {
+  readonly #bytesMax = ownSizing().heldBytesMax;
+  readonly #requestBytesMax = ownSizing().requestBytesMax;
   #heldBytes = 0;
 
   get heldBytes(): number {
@@ -32,7 +35,10 @@ export class MemoryBudget {
     return {
       force,
       hold: (bytes) => {
-        if (isReleased || (bytes > 0 && !this.#hasSpace(bytes, ownBytes))) throw overloaded();
+        if (bytes > 0 && ownBytes + bytes > this.#requestBytesMax)
+          throw exceedsMemory("request", this.#requestBytesMax);
+        if (isReleased || (bytes > 0 && !this.#hasSpace(bytes, ownBytes)))
+          throw overloaded(this.#bytesMax);
         force(bytes);
       },
       release: () => {
@@ -54,12 +60,20 @@ export class MemoryBudget {
   /** Small requests have a reserve. A large one that runs nearly alone has only its own limits. */
   #hasSpace(bytes: number, ownBytes: number): boolean {
     const isSmall = ownBytes + bytes <= smallRequestBytesMax;
-    const bytesMax = heldBytesMax + (isSmall ? reservedHeldBytes : 0);
+    const bytesMax = this.#bytesMax + (isSmall ? reservedHeldBytes : 0);
     return this.#heldBytes + bytes <= bytesMax || this.#heldBytes - ownBytes <= reservedHeldBytes;
   }
 }
 
-function overloaded(): RestError {
-  const text = `the running requests of this node exceed ${heldBytesMax} bytes; wait, and repeat this one`;
+function overloaded(bytesMax: number): RestError {
+  const text = `the running requests of this node exceed ${bytesMax} bytes; wait, and repeat this one`;
   return new RestError(429, "rejected_execution_exception", text);
+}
+
+/** Status 429 keeps a shipper from dropping its data before the operator has acted. */
+export function exceedsMemory(what: "request" | "document", bytesMax: number): RestError {
+  const text =
+    `this ${what} needs more than ${bytesMax} bytes, the maximum for the memory of this node; ` +
+    `send smaller ${what}s, or give the node 1 GiB of memory`;
+  return new RestError(429, "circuit_breaking_exception", text);
 }

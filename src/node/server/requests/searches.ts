@@ -88,7 +88,10 @@ export async function searchShards(
 ): Promise<Found> {
   const { hold, signal, innerKeysIn } = scope;
   const startMs = deps.clock.monotonicMs();
-  const { send, cancel, bytes } = senderOf(deps, { shardsCount: shards.length, ...request }, scope);
+  // Several shards already use several threads.
+  const acceptsSlices = shards.length === 1 ? request.acceptsSlices : undefined;
+  const sent = { shardsCount: shards.length, ...request, acceptsSlices };
+  const { send, cancel, bytes } = senderOf(deps, sent, scope);
   const fittingCount = Math.ceil(sentQueryBytesMax / bytes);
   const countMax = Math.min(searchedShardsCountMax, shards.length, fittingCount);
   hold(countMax * bytes + shards.length * shardBytes);

@@ -9,10 +9,11 @@ import type { Operation, Outcome } from "../../library/documents.js";
 import type { IndexView } from "../../library/routing/cluster-view.js";
 import { RequestScope } from "../../library/routing/request-scope.js";
 import { shardOf } from "../../library/routing/routing.js";
-import { createdIndicesCountMax, followedRolloversCountMax } from "../limits.js";
+import { createdIndicesCountMax, followedRolloversCountMax, sourceBytesMax } from "../limits.js";
+import { ownSizing } from "../sizing.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
 import type { CreateIndex, IndexNames } from "./index-names.js";
-import type { Hold } from "./memory-budget.js";
+import { exceedsMemory, type Hold } from "./memory-budget.js";
 import { forEachSliced } from "./sliced.js";
 import { isStaged, type StagedIndex, type StagedOutcome } from "./staged-writer.js";
 import { StagedWriter, type UpdateOptions } from "./staged-writer.js";
@@ -144,7 +145,7 @@ async function groupsOf(
       return;
     }
     const { index, check } = target;
-    const error = check?.(write);
+    const error = check?.(write) ?? memoryErrorOf(write);
     if (error !== undefined) {
       results[position] = { indexName: index.name, error, isUnrouted: true };
       return;
@@ -155,6 +156,14 @@ async function groupsOf(
     group.writes.push(write);
   });
   return [...groups.values()];
+}
+
+/** Parsing can take 100 times the size of a document. One that no node accepts fails later. */
+function memoryErrorOf({ source, upsert }: Write): RestError | undefined {
+  const { documentBytesMax } = ownSizing();
+  const bytes = Math.max(source?.length ?? 0, upsert?.length ?? 0);
+  const isTooLarge = bytes > documentBytesMax && bytes <= sourceBytesMax;
+  return isTooLarge ? exceedsMemory("document", documentBytesMax) : undefined;
 }
 
 function writeGroup(
@@ -265,8 +274,8 @@ const idDigits = "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwx
 /** Added to the time, so that an ID begins with a letter, and never looks like an option. */
 const idOffsetMs = 11 * 2 ** 42;
 const idText = Buffer.alloc(20);
-const idBytes = Buffer.alloc(15);
 const randomIdBytes = 9;
+let idTimeMs = 0;
 /** Random bytes for many IDs, because each call for them is slow. */
 const randomBytes = Buffer.alloc(256 * randomIdBytes);
 let usedBytes = randomBytes.length;
@@ -280,11 +289,19 @@ export function newDocumentId(): string {
     randomFillSync(randomBytes);
     usedBytes = 0;
   }
-  idBytes.writeUIntBE(idOffsetMs + Date.now(), 0, 6);
-  usedBytes += randomBytes.copy(idBytes, 6, usedBytes, usedBytes + randomIdBytes);
-  for (let at = 0; at < idText.length; at++) {
-    const bits = idBytes.readUIntBE(3 * (at >> 2), 3) >> (18 - 6 * (at & 3));
-    idText[at] = idDigits.charCodeAt(bits & 63);
+  const nowMs = Date.now();
+  if (nowMs !== idTimeMs) {
+    idTimeMs = nowMs;
+    writeIdDigits(0, Math.floor((idOffsetMs + nowMs) / 2 ** 24));
+    writeIdDigits(4, (idOffsetMs + nowMs) % 2 ** 24);
   }
+  for (let at = 8; at < idText.length; at += 4, usedBytes += 3)
+    writeIdDigits(at, randomBytes.readUIntBE(usedBytes, 3));
   return idText.toString("latin1");
+}
+
+/** Writes 24 bits as four characters. */
+function writeIdDigits(start: number, bits: number): void {
+  for (let at = 0; at < 4; at++)
+    idText[start + at] = idDigits.charCodeAt((bits >> (18 - 6 * at)) & 63);
 }

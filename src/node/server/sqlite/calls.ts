@@ -1,6 +1,8 @@
 /** The messages and the shared memory between the main thread and a worker thread. */
 import type { Failure } from "../database/failures.js";
+import type { ReadPart } from "../format-2/images.js";
 import type { Built } from "../format-2/rebuilding.js";
+import type { Drafted } from "./drafting.js";
 import type { Operations } from "./operations.js";
 
 export type Name = keyof Operations;
@@ -39,9 +41,12 @@ export type Reply = ({ readonly result: unknown } | { readonly failure: Failure 
  */
 export const sharedSlots = { nextCall: 0, threadId: 1, interruptedCall: 2 } as const;
 
-/** The result of a search and new segments have their own memory, so they need no copy. */
+/** These bytes have their own memory, so they need no copy. */
 export function movableIn(result: unknown): ArrayBuffer[] {
-  const segment = (result as Partial<Built> | undefined)?.rebuilt?.segment;
-  const bytes = result instanceof Uint8Array ? result : segment?.bytes;
+  const { rebuilt, draft, part } = (result ?? {}) as Partial<Built & Drafted & ReadPart>;
+  // Other results can have members with these names.
+  const bytes = [result, draft, part, rebuilt?.segment?.bytes].find(
+    (one) => one instanceof Uint8Array,
+  );
   return bytes === undefined ? [] : [bytes.buffer as ArrayBuffer];
 }

@@ -4,31 +4,41 @@
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { assertDefined } from "../../../common/base/assert.js";
+import { within } from "../../../common/host/pause.js";
+import { nodeClock } from "../../library/async.js";
 import { DamagedStoreError } from "../../library/engine.js";
 import type {
   IndexIdentity,
   NewField,
   OnDamage,
   StoreBatch,
+  StoreImage,
   StoreSizes,
 } from "../../library/engine.js";
+import type { Slice } from "../../search/aggregations/evaluate.js";
+import type { PlacedDraft } from "../../search/blocks/batches.js";
 import type { BlockSizes } from "../../search/limits.js";
 import type { Name, Rest, Result } from "./calls.js";
 import { monotonicMs } from "../database/deadline.js";
 import { errorOf } from "../database/failures.js";
 import { formatOf } from "../database/files.js";
+import { type ImagePlan, imageKind, type ReadPart } from "../format-2/images.js";
 import type { Goal } from "../format-2/rebuilding.js";
 import type { FrozenCopy, PointTotals } from "../points/held-points.js";
 import { Maintenance, type SharedMaintenance } from "./maintenance.js";
-import { packed, withOwnMemory } from "./packed-documents.js";
+import type { Drafter } from "./drafter.js";
+import { packedBatch, packedLengthOf } from "./packed-documents.js";
 import type { ParsedRules } from "./parsed-rules.js";
 import { PinnedRoots } from "./pinned-roots.js";
 import type { Stored } from "./operations.js";
+import type { SharedBuffers } from "./shared-buffers.js";
+import { searchInSlices } from "./slices.js";
 import type { ThreadPool } from "./thread-pool.js";
 import type { WalBudget, WalOwner } from "./wal-budget.js";
 import { ValueBounds } from "./value-bounds.js";
 import type { RequiredRange } from "../../search/matching/required-ranges.js";
-import { searchIdIn } from "../../search/queries/messages.js";
+import { mayAcceptSlices, searchIdIn } from "../../search/queries/messages.js";
 
 export interface StoreTimes {
   /** Includes the time that a search waits for a thread. */
@@ -44,6 +54,7 @@ export interface StoreTimes {
 export interface StoreThreads {
   /** Runs writes and reads, so reads use the pages that writes have cached. */
   readonly writer: ThreadPool;
+  readonly indexer: ThreadPool;
   readonly builder: ThreadPool;
   readonly checker: ThreadPool;
   readonly searcher: ThreadPool;
@@ -56,6 +67,10 @@ export interface DatabaseDeps {
   readonly index: () => IndexIdentity;
   readonly rulesOf: (index: IndexIdentity) => Promise<ParsedRules>;
   readonly maintenance: SharedMaintenance;
+  readonly drafter: Drafter;
+  readonly draftsAll: boolean;
+  readonly slicesCountMax: number;
+  readonly buffers: SharedBuffers;
   /** Called for other errors than damage. */
   readonly onRebuildError: (error: unknown) => void;
   readonly onDamage: OnDamage | undefined;
@@ -67,6 +82,8 @@ export interface DatabaseDeps {
 
 /** After each step, a check pauses for this multiple of the step's duration. */
 const checkPauseFactor = 9;
+/** A batch must not wait for the masters. */
+const draftRulesWaitMs = 20;
 
 export class CopyDatabase implements WalOwner {
   sizes: StoreSizes = { documentsCount: 0, diskBytes: 0 };
@@ -77,6 +94,7 @@ export class CopyDatabase implements WalOwner {
   readonly #times: StoreTimes;
   readonly #wals: WalBudget;
   readonly #shared: SharedMaintenance;
+  readonly #deps: DatabaseDeps;
   readonly #databases: DatabaseDeps["databases"];
   /** The running searches and steps of a check. Each prevents a reset of the write-ahead log. */
   readonly #readers = new Set<Promise<unknown>>();
@@ -90,6 +108,7 @@ export class CopyDatabase implements WalOwner {
   readonly #quietTimer: NodeJS.Timeout;
   #isIdle = false;
   #hasUnindexed = false;
+  #isUnused = false;
   #released: Promise<unknown> = Promise.resolve();
   #checks: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
@@ -114,6 +133,7 @@ export class CopyDatabase implements WalOwner {
     this.blockSizes = deps.blockSizes;
     this.#wals = deps.wals;
     this.#shared = deps.maintenance;
+    this.#deps = deps;
     this.#databases = deps.databases.set(path, this);
     this.#threads = deps.threads;
     this.#times = deps.times;
@@ -142,6 +162,10 @@ export class CopyDatabase implements WalOwner {
     return formatOf(this.path);
   }
 
+  get imageKind(): string | undefined {
+    return this.#isUnused && this.#hasFormat3 ? imageKind : undefined;
+  }
+
   get isDamaged(): boolean {
     return this.#damage !== undefined;
   }
@@ -156,11 +180,13 @@ export class CopyDatabase implements WalOwner {
     if (this.maintenance.isBehind) await this.maintenance.untilCaughtUp();
     const reset = this.#wals.beforeWrite(this);
     if (reset !== undefined) await reset;
-    const log = batch.log.map((record) => ({ ...record, bytes: withOwnMemory(record.bytes) }));
-    const sent = { ...batch, log, documents: packed(batch.documents) };
-    await this.#bounds.during(async () => {
-      this.#note(await this.inWriter("apply", sent, this.blockSizes));
-    });
+    const drafted = { ...batch, drafts: await this.#draftsOf(batch) };
+    await this.#deps.buffers.lending(packedLengthOf(drafted), (allocate) =>
+      this.#bounds.during(async () => {
+        const sent = packedBatch(drafted, allocate);
+        this.#note(await this.inWriter("apply", sent, this.blockSizes));
+      }),
+    );
   }
 
   async search(query: Uint8Array, rules: ParsedRules): Promise<Uint8Array> {
@@ -178,9 +204,16 @@ export class CopyDatabase implements WalOwner {
       // A search must work on a full disk. After damage or a close, this call fails, too.
       return this.inWriter("search", query, rules.text, { ...options, includesUnindexed: true });
     }
-    return this.#reading(() =>
-      this.#call(this.#threads.searcher, "search", query, rules.text, options),
-    );
+    const { searcher } = this.#threads;
+    const search = (slice?: Slice): Promise<Uint8Array> =>
+      this.#reading(() =>
+        this.#call(searcher, "search", query, rules.text, { ...options, ...(slice && { slice }) }),
+      );
+    // A slice should have at least one full segment, and a core.
+    const segmentsCount = Math.floor(this.sizes.documentsCount / this.blockSizes.segmentSlotsMax);
+    const count = Math.min(segmentsCount, searcher.idleCount, this.#deps.slicesCountMax);
+    const isSliced = count > 1 && this.format > 1 && mayAcceptSlices(query);
+    return isSliced ? searchInSlices(count, search) : search();
   }
 
   /** Only for format 2. True if no document has a value in this range. */
@@ -207,6 +240,32 @@ export class CopyDatabase implements WalOwner {
       },
       release: () => {
         this.#pinned.unpin(pinned);
+      },
+    };
+  }
+
+  async pinImage(kind: string): Promise<StoreImage | undefined> {
+    if (kind !== imageKind || !this.#hasFormat3) return undefined;
+    let planned: ImagePlan | undefined;
+    const root = await this.#pinned.pinPresent(
+      async () => (planned = await this.inWriter("planImage")).state.root,
+    );
+    const plan = assertDefined(planned, "the root is from a plan");
+    const read = (cursor: string, bytesTarget: number): Promise<ReadPart> =>
+      this.#reading(() =>
+        this.#call(this.#threads.checker, "readImagePart", plan, cursor, bytesTarget),
+      );
+    let isReleased = false;
+    return {
+      totalBytes: plan.totalBytes,
+      read: async (...given) => {
+        if (isReleased) throw new Error("the image was released");
+        const { part, cursor } = await this.#pinned.using(root, () => read(...given));
+        return { bytes: part, cursor };
+      },
+      release: () => {
+        isReleased = true;
+        this.#pinned.unpin(root);
       },
     };
   }
@@ -243,10 +302,30 @@ export class CopyDatabase implements WalOwner {
     if (!this.#pools.some((pool) => pool.isOpen(this.path))) this.#wals.note(this, 0);
   }
 
+  get #hasFormat3(): boolean {
+    return this.format > 1 && this.#shared.format > 2;
+  }
+
   /** In the order in which they close the database. */
   get #pools(): readonly ThreadPool[] {
     const { builder, checker, searcher, writer } = this.#threads;
     return [builder, checker, searcher, writer];
+  }
+
+  /** Release 0.7 knows no drafts. Without the rules, the sealing parses the sources instead. */
+  async #draftsOf({ documents }: StoreBatch): Promise<PlacedDraft[]> {
+    const { drafter, draftsAll, blockSizes, rulesOf, index } = this.#deps;
+    const drafts = drafter.takeDraftsOf(documents);
+    if (!this.#hasFormat3) return [];
+    if (drafts.length > 0 || !draftsAll || documents.length < blockSizes.draftDocumentsMin)
+      return drafts;
+    const rules = await within(
+      nodeClock,
+      draftRulesWaitMs,
+      rulesOf(index()).catch(() => undefined),
+    );
+    if (rules === undefined) return [];
+    return drafter.createDraftsOf(index().uuid, documents, rules).catch(() => []);
   }
 
   async #rebuild(goal: Goal, { text }: ParsedRules): Promise<number | undefined> {
@@ -293,7 +372,8 @@ export class CopyDatabase implements WalOwner {
     return reader.finally(() => this.#readers.delete(reader));
   }
 
-  #note({ sizes, hasUnindexed, walBytes, backlog }: Stored): void {
+  #note({ sizes, hasUnindexed, isUnused, walBytes, backlog }: Stored): void {
+    this.#isUnused = isUnused;
     this.#wals.note(this, walBytes);
     this.sizes = sizes;
     this.#hasUnindexed = hasUnindexed;

@@ -8,10 +8,12 @@ import type {
   StoreBatch,
   StoredDocument,
   StoredPage,
+  StoreImage,
   StoreSizes,
 } from "../../library/engine.js";
 import { monotonicMs } from "../database/deadline.js";
 import { errorOf } from "../database/failures.js";
+import { imageKind } from "../format-2/images.js";
 import { decodeCommand } from "../points/commands.js";
 import type { FrozenCopy, HeldPoints } from "../points/held-points.js";
 import type { DatabaseDeps } from "./copy-database.js";
@@ -47,6 +49,15 @@ export class DeferredStore implements EmptyStore {
 
   get sizes(): StoreSizes {
     return this.#store?.sizes ?? { documentsCount: 0, diskBytes: emptyCopyBytes };
+  }
+
+  get imageKind(): string | undefined {
+    if (this.#store !== undefined) return this.#store.imageKind;
+    return this.#deps.maintenance.format > 2 ? imageKind : undefined;
+  }
+
+  async pinImage(kind: string): Promise<StoreImage | undefined> {
+    return this.#store?.pinImage(kind);
   }
 
   async createFiles(): Promise<void> {

@@ -19,19 +19,22 @@ import {
   copyWalBytesMax,
   filesPerConnectionCount,
   nodeWalBytesMax,
+  sharedBuffersPerThreadCount,
   youngMibs,
 } from "../limits.js";
 import type { CopyDatabase, StoreThreads, StoreTimes } from "./copy-database.js";
 import { DeferredStore } from "./deferred-store.js";
+import { Drafter } from "./drafter.js";
 import { backgroundNiceness } from "./limits.js";
 import { SharedMaintenance } from "./maintenance.js";
 import { withOwnMemory } from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
+import { SharedBuffers } from "./shared-buffers.js";
 import { pathsIn, SqliteStore } from "./store.js";
 import { type PoolOptions, ThreadPool } from "./thread-pool.js";
 import { WalBudget, type WalLimits } from "./wal-budget.js";
-import { garbageShare } from "./garbage.js";
+import { ownSizing } from "../sizing.js";
 
 export interface SqliteEngineOptions extends Partial<StoreTimes> {
   /** The rules are read again only if they are a new object. */
@@ -39,10 +42,12 @@ export interface SqliteEngineOptions extends Partial<StoreTimes> {
   /** Called if a rebuild of segments fails for another reason than damage. It is repeated later. */
   readonly onRebuildError?: (error: unknown) => void;
   readonly blockSizes?: BlockSizes;
-  /** Default: 2. */
+  /** Each default follows from the setting `threads`. */
   readonly writeThreadsCount?: number;
-  /** Without the reserved one. Default: 2. */
+  /** Without the reserved one. */
   readonly searchThreadsCount?: number;
+  /** If true, batches that arrive without drafts get some, so that several threads index them. */
+  readonly draftsAll?: boolean;
   /** Returns the number of file descriptors for all copies. Default: no limit. */
   readonly openFilesMax?: () => number;
   readonly walLimits?: WalLimits;
@@ -70,9 +75,12 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
     onRebuildError = () => undefined,
   } = options;
   const times = { searchMsMax, idleMs, checkIntervalMs, quietMs };
+  const sizing = ownSizing();
+  // On fewer cores, it is cheaper if the sealing parses the sources.
+  const { draftsAll = sizing.threadsCount > 2 } = options;
   const databases = new Map<string, CopyDatabase>();
   const threads = threadsOf(options, (path) => databases.get(path)?.onReleased());
-  const pools = [threads.writer, threads.searcher, threads.builder, threads.checker];
+  const pools = Object.values<ThreadPool>({ ...threads });
   const parsed = new WeakMap<IndexRules, ParsedRules>();
   const rulesOf = async (index: IndexIdentity): Promise<ParsedRules> => {
     const rules = await options.rulesOf(index);
@@ -80,13 +88,17 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
     parsed.set(rules, one);
     return one;
   };
+  const buffers = new SharedBuffers(sharedBuffersPerThreadCount * sizing.threadsCount);
   const shared = {
     databases,
     pointTotals: { count: 0, notesBytes: 0 },
     wals: new WalBudget(walLimits),
-    maintenance: new SharedMaintenance(),
+    maintenance: new SharedMaintenance(sizing.pools.builder),
+    drafter: new Drafter(threads.indexer, buffers, blockSizes),
+    buffers,
+    slicesCountMax: sizing.threadsCount,
   };
-  const deps = { ...shared, threads, times, blockSizes, rulesOf, onRebuildError };
+  const deps = { ...shared, threads, times, blockSizes, rulesOf, onRebuildError, draftsAll };
   return {
     // The masters unassign all copies of a node whose kind changes, so it stays for all formats.
     kind: "sqlite-1",
@@ -107,7 +119,17 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
         proposal.source.length + (proposal.mergeInto?.length ?? 0) < backgroundSourceBytesMin
           ? undefined
           : prepareIn(threads.writer, proposal, rules);
-      return Object.assign(preparerFor(rules), { inBackground });
+      return Object.assign(preparerFor(rules), { inBackground, rules });
+    },
+    prepareAll(index, sources) {
+      if (sources.length < blockSizes.draftDocumentsMin) return undefined;
+      return rulesOf(index).then(async (rules) => ({
+        rules,
+        results:
+          rules.rules.format === 1
+            ? []
+            : await shared.drafter.prepareAll(index.uuid, sources, rules),
+      }));
     },
     async stop() {
       await Promise.all(pools.map((pool) => pool.stop()));
@@ -131,7 +153,10 @@ async function prepareIn(
 }
 
 function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => void): StoreThreads {
-  const { writeThreadsCount = 2, searchThreadsCount = 2, openFilesMax = () => Infinity } = options;
+  const { pools, share: memoryShare, searchCacheBytes } = ownSizing();
+  const { writeThreadsCount = pools.writer, searchThreadsCount = pools.searcher } = options;
+  const { openFilesMax = () => Infinity } = options;
+  const countMax = Math.max(1, memoryShare) * connectionsCountMax;
   const poolOf = (threadsCount: number, share: number, more?: Partial<PoolOptions>): ThreadPool =>
     new ThreadPool({
       threadsCount,
@@ -139,15 +164,18 @@ function threadsOf(options: SqliteEngineOptions, onClosed: (path: string) => voi
       ...more,
       onClosed,
       connectionsCountMax: () =>
-        share * Math.min(connectionsCountMax, openFilesMax() / filesPerConnectionCount),
+        share * Math.min(countMax, openFilesMax() / filesPerConnectionCount),
     });
   return {
     writer: poolOf(writeThreadsCount, 0.65, { isOrdered: true }),
     searcher: poolOf(searchThreadsCount, 0.31, {
       hasReserve: true,
-      youngMib: garbageShare < 1 ? youngMibs.usual : youngMibs.search,
+      youngMib: memoryShare < 1 ? youngMibs.usual : youngMibs.search,
+      // V8's default can be too small for a large cache.
+      ...(memoryShare > 1 && { oldMib: Math.ceil((2 * searchCacheBytes) / 2 ** 20) + 1024 }),
     }),
-    builder: poolOf(1, 0.02, { niceness: backgroundNiceness }),
+    indexer: poolOf(pools.indexer, 0, { hasDatabases: false }),
+    builder: poolOf(pools.builder, 0.02, { niceness: backgroundNiceness }),
     checker: poolOf(1, 0.02, { niceness: backgroundNiceness }),
   };
 }

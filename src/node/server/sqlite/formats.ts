@@ -1,5 +1,6 @@
 /** The functions that both disk formats have. */
-import type { LogRecord, StoreBatch, StoredDocument } from "../../library/engine.js";
+import type { LogRecord, StoredDocument } from "../../library/engine.js";
+import type { DraftedBatch } from "../../search/blocks/batches.js";
 import { documentsFromNumber } from "../../search/blocks/lookups.js";
 import type { NumberedDocument } from "../../search/blocks/page.js";
 import type { BlockSizes } from "../../search/limits.js";
@@ -16,6 +17,7 @@ import * as searching1 from "../format-1/searching.js";
 import { parseSort } from "../format-1/sort.js";
 import * as writing1 from "../format-1/writing.js";
 import { type CheckPosition, checkStep } from "../format-2/checking.js";
+import { isUnused } from "../format-2/images.js";
 import { findRequests, readLog } from "../format-2/log.js";
 import { read, scan, search, searchNothing, type ReadOptions } from "../format-2/reading.js";
 import { type Backlog, backlogOf } from "../format-2/rebuilding.js";
@@ -31,6 +33,8 @@ export interface Summary {
   readonly documentsCount: number;
   /** Only in format 1. */
   readonly unindexedCount?: number;
+  /** Only in format 2: true if the copy can receive an image. */
+  readonly isUnused?: boolean;
   /** Only in format 2, after a change. */
   readonly backlog?: Backlog;
 }
@@ -45,7 +49,7 @@ export interface Format {
   /** A statement that each connection runs first. */
   readonly setup: string;
   summaryOf(connection: Connection): Summary;
-  apply(connection: Connection, batch: StoreBatch, sizes: BlockSizes): Summary;
+  apply(connection: Connection, batch: DraftedBatch, sizes: BlockSizes): Summary;
   read(
     connection: Connection,
     ids: readonly string[],
@@ -121,8 +125,9 @@ export function withBacklog(connection: Connection, state: State, sizes: BlockSi
   return { ...summaryOf(state), backlog: backlogOf(viewOf(connection, state).view, sizes) };
 }
 
-function summaryOf({ progress, batchesCount, root }: State): Summary {
-  return { progress, batchesCount, documentsCount: root.documentsCount };
+function summaryOf(state: State): Summary {
+  const { progress, batchesCount, root } = state;
+  return { progress, batchesCount, documentsCount: root.documentsCount, isUnused: isUnused(state) };
 }
 
 /** Until its index has format 2, a converted copy rejects the searches that the other copies reject. */

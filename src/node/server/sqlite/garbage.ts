@@ -6,13 +6,14 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 import {
-  plannedMemoryBytes,
   relaxedResidentBytesMax,
   residentLimits,
+  searchGarbageBytesMax,
   threadFreePagesBytesMax,
   threadGarbageBytesMax,
   urgentResidentBytesMin,
 } from "../limits.js";
+import { ownSizing } from "../sizing.js";
 
 interface Collection {
   readonly type: "major" | "minor";
@@ -21,13 +22,6 @@ interface Collection {
 
 /** V8 starts an incremental collection if the buffers of a thread grow by more than 64 MiB. */
 const triggerBytes = 65 * 2 ** 20;
-
-/** Returns the factor for the limits of garbage. `cgroupBytes` is 0 without a memory limit. */
-export function garbageShareOf(cgroupBytes: number): number {
-  return Math.min(1, (cgroupBytes || Infinity) / plannedMemoryBytes);
-}
-
-export const garbageShare: number = garbageShareOf(process.constrainedMemory());
 
 let collector: ((collection: Collection) => void) | undefined;
 /** The lowest use since the last collection. */
@@ -46,16 +40,18 @@ export function readResidentBytes(): number {
 
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
 export function limitMainGarbage(residentBytes: number = readResidentBytes()): void {
-  if (residentBytes > garbageShare * urgentResidentBytesMin) limitGarbage();
-  else if (residentBytes > garbageShare * relaxedResidentBytesMax)
-    limitGarbageIncrementally(residentBytes > garbageShare * residentLimits.settled.spareBytesMax);
+  const plannedBytes = residentBytes / ownSizing().share;
+  if (plannedBytes > urgentResidentBytesMin) limitGarbage();
+  else if (plannedBytes > relaxedResidentBytesMax)
+    limitGarbageIncrementally(plannedBytes > residentLimits.settled.spareBytesMax);
   else measure();
 }
 
 function limitGarbageIncrementally(isMemoryScarce: boolean): void {
-  const { usedBytes, heapBytes } = measure();
-  const hasFreePages = peakHeapBytes - heapBytes > garbageShare * threadFreePagesBytesMax;
-  if (!hasFreePages && usedBytes - liveBytes <= garbageShare * threadGarbageBytesMax) return;
+  const [{ usedBytes, heapBytes }, { smallShare }] = [measure(), ownSizing()];
+  const bytesMax = isMemoryScarce ? threadGarbageBytesMax : searchGarbageBytesMax;
+  const hasFreePages = peakHeapBytes - heapBytes > smallShare * threadFreePagesBytesMax;
+  if (!hasFreePages && usedBytes - liveBytes <= smallShare * bytesMax) return;
   // A collection that starts in this mode returns the free pages, but discards compiled code.
   if (hasFreePages || isMemoryScarce) setFlagsFromString("--memory-saver-mode");
   // No function starts an incremental collection. This buffer is never written, so it gets no pages.
@@ -67,19 +63,25 @@ function limitGarbageIncrementally(isMemoryScarce: boolean): void {
 }
 
 export function limitGarbage(bytesMax: number = threadGarbageBytesMax): void {
+  const { smallShare } = ownSizing();
   let now = measure();
-  if (now.usedBytes - liveBytes > garbageShare * bytesMax) {
+  if (now.usedBytes - liveBytes > smallShare * bytesMax) {
     collect({ type: "major" });
     // V8 frees the buffers of one collection at the latest when the next one starts.
     collect({ type: "minor" });
     now = measure();
     liveBytes = now.usedBytes;
   }
-  if (peakHeapBytes - now.heapBytes > garbageShare * threadFreePagesBytesMax) {
+  if (peakHeapBytes - now.heapBytes > smallShare * threadFreePagesBytesMax) {
     // After other kinds of collections, V8 keeps the free pages, and buffers cannot use them.
     collect({ type: "major", flavor: "last-resort" });
     peakHeapBytes = 0;
   }
+}
+
+/** V8 would keep the garbage from loading the program for about ten seconds. */
+export function collectAfterStart(): void {
+  collect({ type: "major", flavor: "last-resort" });
 }
 
 function measure(): { readonly usedBytes: number; readonly heapBytes: number } {

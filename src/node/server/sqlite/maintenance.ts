@@ -2,7 +2,8 @@
  * Runs the rebuilds of one copy in format 2, one at a time. No result of a read depends on them, so
  * after a failure, such as a full disk, the copy keeps working and they are repeated later.
  */
-import { ended, Mutex, nodeClock } from "../../library/async.js";
+import { ended, nodeClock } from "../../library/async.js";
+import { Slots } from "../../library/slots.js";
 import type { StoreBatch } from "../../library/engine.js";
 import { markedShareMax } from "../../search/blocks/rebuilds.js";
 import { emptyRules } from "../../search/fields/index-rules.js";
@@ -23,7 +24,8 @@ import type { SegmentFormat } from "../../search/blocks/bytes.js";
 /** The part of the maintenance that all copies of a node share. */
 export class SharedMaintenance {
   /** A copy that waits for its turn can close at once. */
-  readonly turns: Mutex = new Mutex();
+  readonly turns: Slots;
+  readonly buildersCount: number;
   /** The recent rows in blocks: those within the first block of each copy, and the others. */
   firstBlocks = 0;
   laterBlocks = 0;
@@ -31,6 +33,11 @@ export class SharedMaintenance {
   laterCopiesCount = 0;
   /** The format of new segments. */
   format: SegmentFormat = 2;
+
+  constructor(buildersCount = 1) {
+    this.buildersCount = buildersCount;
+    this.turns = new Slots(buildersCount);
+  }
 
   noteChange(blocksBefore: number, blocks: number): void {
     this.firstBlocks += Math.min(blocks, 1) - Math.min(blocksBefore, 1);
@@ -187,9 +194,11 @@ export class Maintenance {
 
   /** A copy with few recent rows, or less than an equal share, never waits because of the others. */
   #isAbove(blocksCount: number): boolean {
-    const { laterBlocks, laterCopiesCount } = this.#deps.shared;
-    const ownCountMax = Math.max(1, blocksCount / laterCopiesCount);
-    return this.#backlog.recentBlocks - 1 > ownCountMax && laterBlocks > blocksCount;
+    const { laterBlocks, laterCopiesCount, buildersCount } = this.#deps.shared;
+    const ownCount = this.#backlog.recentBlocks - 1;
+    const totalCount = buildersCount * blocksCount;
+    const isAboveShare = ownCount > Math.max(1, totalCount / laterCopiesCount);
+    return ownCount > blocksCount || (isAboveShare && laterBlocks > totalCount);
   }
 
   /** Without the present rules, a copy still seals its rows. A later update corrects their columns. */
@@ -257,8 +266,9 @@ export class Maintenance {
   }
 
   #maySeal(): boolean {
-    if (this.#burstTimer !== undefined && this.#deps.shared.laterBlocks < burstBlocksCountMax)
-      return false;
+    const { laterBlocks, buildersCount } = this.#deps.shared;
+    const blocks = Math.max(laterBlocks / buildersCount, this.#backlog.recentBlocks - 1);
+    if (this.#burstTimer !== undefined && blocks < burstBlocksCountMax) return false;
     const blocksCountMin = this.#isQuiet || this.#sealsEarly ? quietBlocksCountMin : 1;
     return this.#backlog.recentBlocks >= blocksCountMin;
   }
@@ -267,7 +277,7 @@ export class Maintenance {
     await this.#fetchRules();
     let work = Promise.resolve();
     // A disk that hangs for one copy must not stop the rebuilds of the others.
-    await this.#deps.shared.turns.run(() =>
+    await this.#deps.shared.turns.run(new AbortController().signal, () =>
       within(nodeClock, rebuildTurnMsMax, ended((work = this.#work()))),
     );
     await work;

@@ -1,8 +1,9 @@
 /** The operations that a worker thread runs on the database at a path. */
 import { dirname } from "node:path";
 import { DamagedStoreError } from "../../library/engine.js";
-import type { LogRecord, NewField, Prepared, Proposal, StoreBatch } from "../../library/engine.js";
+import type { LogRecord, NewField, Prepared, Proposal } from "../../library/engine.js";
 import type { StoredDocument, StoreSizes } from "../../library/engine.js";
+import { draftOfBodies } from "../../search/blocks/drafts.js";
 import type { Root } from "../../search/blocks/layout.js";
 import { bytesOf } from "../../search/blocks/page.js";
 import type { Rebuilt } from "../../search/blocks/rebuilds.js";
@@ -23,6 +24,7 @@ import {
 } from "../database/files.js";
 import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "../database/notes.js";
 import { indexAll } from "../format-1/writing.js";
+import { type ImagePlan, planImage, readImagePart, type ReadPart } from "../format-2/images.js";
 import { newFields, bounds, type ReadOptions } from "../format-2/reading.js";
 import {
   type Backlog,
@@ -35,9 +37,17 @@ import { readState } from "../format-2/rows.js";
 import { hasUnusedRows, removeUnusedRows } from "../format-2/unused-rows.js";
 import { applyRebuilt, shrinkQuietCopy } from "../format-2/writing.js";
 import { rebuildReserveBytes } from "../limits.js";
+import { type Drafted, draftSources } from "./drafting.js";
 import { formatAt, searchEmpty, type SearchOptions, type Summary, withBacklog } from "./formats.js";
 import { OpenConnections } from "./open-connections.js";
-import { packed, type PackedDocuments, type PackedPage, unpacked } from "./packed-documents.js";
+import {
+  packed,
+  type PackedBatch,
+  type PackedBytes,
+  type PackedPage,
+  unpacked,
+  unpackedBytes,
+} from "./packed-documents.js";
 import { ParsedRules } from "./parsed-rules.js";
 import { preparerFor } from "./prepare.js";
 import type { KeyRange } from "../../search/fields/keys.js";
@@ -47,10 +57,9 @@ export interface Stored {
   readonly sizes: StoreSizes;
   readonly walBytes: number;
   readonly hasUnindexed: boolean;
+  readonly isUnused: boolean;
   readonly backlog: Backlog | undefined;
 }
-
-export type PackedBatch = Omit<StoreBatch, "documents"> & { readonly documents: PackedDocuments };
 
 export interface Operations {
   /** Uses only the folder of the path. */
@@ -69,9 +78,16 @@ export interface Operations {
   checkStep(path: string, position: object | undefined): object | undefined;
   /** Closes the files. The next operation opens them again. */
   release(path: string): void;
-  /** Uses no database. */
+
+  // These use no database.
   prepare(path: string, proposal: Proposal, rulesText: string): Prepared;
-  /** Uses no database. */
+  draftSources(path: string, sources: PackedBytes, rulesText: string, sizes: BlockSizes): Drafted;
+  draftBodies(
+    path: string,
+    bodies: PackedBytes,
+    rulesText: string,
+    sizes: BlockSizes,
+  ): Uint8Array | undefined;
   searchEmpty(path: string, query: Uint8Array, rulesText: string, untilMs: number): Uint8Array;
 
   // Only for format 1.
@@ -91,6 +107,8 @@ export interface Operations {
   build(path: string, goal: Goal, rulesText: string, options: BuildOptions): Built | undefined;
   applyRebuilt(path: string, rebuilt: Rebuilt, sizes: BlockSizes, pinned?: Root): Stored;
   root(path: string): Root;
+  planImage(path: string): ImagePlan;
+  readImagePart(path: string, plan: ImagePlan, cursor: string, bytesTarget: number): ReadPart;
   /** Returns undefined if there are none. */
   removeUnusedRows(path: string, pinned: readonly Root[]): Stored | undefined;
   shrink(path: string): boolean;
@@ -119,13 +137,14 @@ function connect(path: string): Connection {
 /** The state must be durable. */
 function noted(
   path: string,
-  { batchesCount, documentsCount, unindexedCount = 0, backlog }: Summary,
+  { batchesCount, documentsCount, unindexedCount = 0, isUnused = false, backlog }: Summary,
 ): Stored {
   noteBatches(path, batchesCount);
   const { diskBytes, walBytes } = sizesOf(path);
   return {
     sizes: { documentsCount, diskBytes },
     hasUnindexed: unindexedCount > 0,
+    isUnused,
     walBytes,
     backlog,
   };
@@ -220,6 +239,9 @@ export const operations: Operations = {
     connections.close(path);
   },
   prepare: (_, proposal, rulesText) => preparerFor(ParsedRules.ofText(rulesText))(proposal),
+  draftSources: (_, sources, text, sizes) => draftSources(sources, ParsedRules.ofText(text), sizes),
+  draftBodies: (_, bodies, text, sizes) =>
+    draftOfBodies(unpackedBytes(bodies), ParsedRules.ofText(text).mapping, sizes),
   indexAll(path) {
     indexAll(connectionTo(path));
   },
@@ -242,6 +264,8 @@ export const operations: Operations = {
     return noted(path, withBacklog(connection, applyRebuilt(connection, rebuilt, pinned), sizes));
   },
   root: (path) => readState(connectionTo(path)).root,
+  planImage: (path) => planImage(connectionTo(path)),
+  readImagePart: (path, ...rest) => readImagePart(connectionTo(path), ...rest),
   removeUnusedRows(path, pinned) {
     const connection = connectionTo(path);
     if (!removeUnusedRows(connection, pinned)) return undefined;

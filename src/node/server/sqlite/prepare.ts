@@ -24,11 +24,14 @@ const metadataFields: ReadonlySet<string> = new Set(
   "_id _index _source _routing _version _seq_no _field_names _ignored _nested_path".split(" "),
 );
 
+/** Gets each accepted document of format 2. `isUsual` is true if its inspection has found nothing. */
+export type OnAccepted = (fields: JsonObject, isUsual: boolean) => void;
+
 /** The result is for one batch, in which the first value of a new field decides its type. */
-export function preparerFor(parsed: ParsedRules): Prepare {
+export function preparerFor(parsed: ParsedRules, onAccepted?: OnAccepted): Prepare {
   const problem = writeProblemOf(parsed.rules.mapping);
   const { format, timestampField } = parsed.rules;
-  const acceptFields = format === 1 ? format1Acceptance(parsed) : acceptance(parsed);
+  const acceptFields = format === 1 ? format1Acceptance(parsed) : acceptance(parsed, onAccepted);
   const accept: Accept = (fields, source) => {
     // This check is first, so that a rejected document decides no type of a new field.
     if (timestampField !== undefined) requireTimestamp(fields, timestampField, parsed.mapping);
@@ -54,7 +57,7 @@ function format1Acceptance({ format1Mapping }: ParsedRules): Accept {
   });
 }
 
-function acceptance(parsed: ParsedRules): Accept {
+function acceptance(parsed: ParsedRules, onAccepted: OnAccepted | undefined): Accept {
   const inspection = new Inspection(parsed.mapping);
   return (fields, source) => {
     const { problem, newFields } = inspection.inspect(fields);
@@ -63,6 +66,7 @@ function acceptance(parsed: ParsedRules): Accept {
       // A converted index rejects only a document that format 1 rejects, too.
       treatmentsOf(fields, parsed.format1Mapping);
     }
+    onAccepted?.(fields, problem === undefined && newFields.length === 0);
     const body = bodyOf(source);
     return newFields.length === 0 ? { kind: "body", body } : { kind: "body", body, newFields };
   };

@@ -13,7 +13,7 @@ import type {
   ShardStore,
   StoreBatch,
 } from "../../library/engine.js";
-import type { StoredDocument, StoredPage, StoreSizes } from "../../library/engine.js";
+import type { StoredDocument, StoredPage, StoreImage, StoreSizes } from "../../library/engine.js";
 import { cancelSearch } from "../database/cancellation.js";
 import { errorOf } from "../database/failures.js";
 import { conversionName, databaseNameOf } from "../database/files.js";
@@ -68,6 +68,14 @@ export class SqliteStore implements ShardStore {
 
   get format(): number {
     return this.#database.format;
+  }
+
+  get imageKind(): string | undefined {
+    return this.#database.imageKind;
+  }
+
+  pinImage(kind: string): Promise<StoreImage | undefined> {
+    return this.#database.pinImage(kind);
   }
 
   progress(): Promise<string> {

@@ -1,7 +1,8 @@
 /** Lets a thread keep decoded parts and garbage only as far as the node has memory for them. */
 import { limitCache } from "../format-2/views.js";
-import { garbageCheckMs, idleCacheCheckMs, searchGarbageBytesMax } from "../limits.js";
-import { garbageShare, limitGarbage, readResidentBytes } from "./garbage.js";
+import { garbageCheckMs, idleCacheCheckMs } from "../limits.js";
+import { ownSizing } from "../sizing.js";
+import { limitGarbage, readResidentBytes } from "./garbage.js";
 import { MemorySupply } from "./memory-supply.js";
 
 const supply = new MemorySupply();
@@ -16,14 +17,15 @@ export function limitMemory(hasSearched: boolean): void {
   isSearcher ||= hasSearched;
   if (performance.now() - checkedAtMs >= garbageCheckMs) checkNode();
   // Unlike V8's own collections, a forced one discards the compiled code of searches.
-  limitGarbage(isSearcher && mayKeepGarbage ? searchGarbageBytesMax : undefined);
+  limitGarbage(isSearcher && mayKeepGarbage ? ownSizing().searchGarbageBytes : undefined);
 }
 
 function checkNode(): void {
   checkedAtMs = performance.now();
-  const present = supply.at(readResidentBytes(), checkedAtMs);
-  mayKeepGarbage = garbageShare === 1 && present !== "exhausted";
-  limitCache(garbageShare < 1 && present === "spare" ? "scarce" : present);
+  const { share } = ownSizing();
+  const present = supply.at(readResidentBytes() / share, checkedAtMs);
+  mayKeepGarbage = share >= 1 && present !== "exhausted";
+  limitCache(present);
   clearTimeout(timer);
   if (isSearcher) timer = setTimeout(limitMemory, idleCacheCheckMs, false).unref();
 }

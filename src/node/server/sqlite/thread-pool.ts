@@ -23,10 +23,14 @@ export interface PoolOptions {
   readonly isOrdered: boolean;
   /** True if the pool may add a thread, so that one is reserved. It must not be ordered. */
   readonly hasReserve?: boolean;
+  /** If false, a path only names the owner of a call, and no call is bound to a thread. */
+  readonly hasDatabases?: boolean;
   /** Default: 0. */
   readonly niceness?: number;
   /** Size of the young generation of each heap. Default: small. */
   readonly youngMib?: number;
+  /** Limit of the rest of each heap. Default: that of V8. */
+  readonly oldMib?: number;
   /** For all threads of the pool together. */
   readonly connectionsCountMax: () => number;
   /** Called when a thread has closed a database to stay within its limits. */
@@ -57,6 +61,11 @@ export class ThreadPool {
 
   get hasCalls(): boolean {
     return this.#threads.some(({ callsCount }) => callsCount > 0);
+  }
+
+  /** Without the reserved thread. */
+  get idleCount(): number {
+    return this.#usual.filter(({ callsCount }) => callsCount === 0).length;
   }
 
   call(call: Call): Promise<Reply> {
@@ -113,6 +122,7 @@ export class ThreadPool {
     } = this.#options;
     const deps: ThreadDeps = {
       youngMib,
+      oldMib: this.#options.oldMib,
       usage: this.#usage,
       onInterrupted: (job) => {
         this.#dispatch({ ...job, wasInterrupted: true });
@@ -155,9 +165,12 @@ export class ThreadPool {
     const { path } = job;
     if (this.#reserved !== undefined && this.#usual.some(({ runningMs }) => runningMs > longCallMs))
       this.#longCallMs = performance.now();
-    const thread = this.#threadFor(job);
-    this.#assigned.set(path, thread);
-    this.#users.set(path, (this.#users.get(path) ?? new Set<Thread>()).add(thread));
+    const { hasDatabases = true } = this.#options;
+    const thread = hasDatabases ? this.#threadFor(job) : leastBusy(this.#threads);
+    if (hasDatabases) {
+      this.#assigned.set(path, thread);
+      this.#users.set(path, (this.#users.get(path) ?? new Set<Thread>()).add(thread));
+    }
     this.#add(thread, job);
     if (this.#options.isOrdered || !this.#hasAlternatives || !thread.hasWaitingWork) return;
     this.#balanceTimer ??= setInterval(() => {
@@ -245,6 +258,7 @@ export class ThreadPool {
   #check(): void {
     for (const thread of this.#threads) thread.check();
     for (const thread of this.#threads.filter(({ isStalled }) => isStalled)) this.#relieve(thread);
+    if (this.#options.hasDatabases === false) this.#usage.forgetIdle(performance.now());
     if (this.hasCalls) return;
     clearInterval(this.#timer);
     this.#timer = undefined;

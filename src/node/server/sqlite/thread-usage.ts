@@ -54,6 +54,11 @@ export class ThreadUsage {
     this.#usages.delete(path);
   }
 
+  forgetIdle(nowMs: number): void {
+    for (const [path, { endMs }] of this.#usages)
+      if (nowMs - endMs > 10 * usageHalfLifeMs) this.#usages.delete(path);
+  }
+
   #at(path: string, nowMs: number): Pick<Usage, "usedMs" | "callsCount"> {
     const { usedMs = 0, callsCount = 0, endMs = nowMs } = this.#usages.get(path) ?? {};
     const weight = 2 ** ((endMs - nowMs) / usageHalfLifeMs);

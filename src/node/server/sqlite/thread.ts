@@ -35,6 +35,7 @@ export interface ThreadDeps {
   readonly onInterrupted: (job: Job) => void;
   readonly usage: ThreadUsage;
   readonly youngMib: number;
+  readonly oldMib?: number | undefined;
 }
 
 function areSiblings({ searchId, path }: Job, other: Job | undefined): boolean {
@@ -209,7 +210,11 @@ export class Thread {
     this.#shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
     this.#shared[sharedSlots.interruptedCall] = -1;
     this.#nextNumber = 0;
-    const resourceLimits = { maxYoungGenerationSizeMb: this.#deps.youngMib };
+    const { youngMib, oldMib } = this.#deps;
+    const resourceLimits = {
+      maxYoungGenerationSizeMb: youngMib,
+      ...(oldMib !== undefined && { maxOldGenerationSizeMb: oldMib }),
+    };
     const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {

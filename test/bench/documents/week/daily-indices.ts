@@ -4,7 +4,7 @@ import { assert } from "../../../../src/common/base/assert.js";
 import { forEachLimited } from "../../../../src/common/host/for-each-limited.js";
 import { callHttp } from "../../ready/http-calls.js";
 import type { Values } from "../large-index.js";
-import { endOfWorkMs, type System, untilIdle, urlOf } from "../systems.js";
+import { endOfWorkMs, type System, untilGreen, untilIdle, urlOf } from "../systems.js";
 import { disagreementsOf, type SearchResponse } from "./agreement.js";
 import { daysCount, type Week, weekMappings } from "./lines.js";
 
@@ -16,10 +16,12 @@ const arrivals = { count: 200, intervalMs: 100 };
 export class DailyIndices {
   readonly #systems: readonly System[];
   readonly #week: Week;
+  readonly #replicasCount: number;
   readonly #arrivedCounts = new Map<System, number>();
   #turnsCount = 0;
 
-  constructor(systems: readonly System[], week: Week) {
+  constructor(systems: readonly System[], week: Week, replicasCount = 0) {
+    this.#replicasCount = replicasCount;
     this.#systems = systems;
     this.#week = week;
   }
@@ -33,8 +35,9 @@ export class DailyIndices {
     await sleep(100);
     return this.inTurns(async (system) => {
       const [url, startMs] = [dayUrlOf(system, day), performance.now()];
-      const settings = { number_of_shards: 1, number_of_replicas: 0 };
+      const settings = { number_of_shards: 1, number_of_replicas: this.#replicasCount };
       await callHttp("PUT", url, { settings, mappings: weekMappings });
+      if (this.#replicasCount > 0) await untilGreen(system);
       await forEachLimited(bodies, loadingClientsCount, (body) => store(url, body));
       for (const step of ["_refresh", "_flush"]) await callHttp("POST", `${url}/${step}`);
       return ((countMax < Infinity ? startMs : await endOfWorkMs(system)) - startMs) / 1000;
@@ -96,7 +99,7 @@ export class DailyIndices {
   }
 }
 
-function dayUrlOf(system: System, day: number): string {
+export function dayUrlOf(system: System, day: number): string {
   return `${urlOf(system)}/day-${1000 + day}`;
 }
 

@@ -11,6 +11,7 @@ import { LargeReport, sumOf } from "../large-report.js";
 import { settledMs } from "../large-shard.js";
 import { startSystems, type System } from "../systems.js";
 import { DailyIndices } from "./daily-indices.js";
+import { mainPercentMax, withMainPercent } from "./loads.js";
 import { daysCount, logFilesIn, Week } from "./lines.js";
 import { shortSearch, weekSearchesOf } from "./searches.js";
 
@@ -36,14 +37,16 @@ export async function benchWeek(run: Run): Promise<Part> {
   for (let day = 0; day < daysCount; day++) days.push(await indices.load(day));
   const settled = sleep(isQuick ? 0 : settledMs);
   report.add("load, s", sumOf(days));
-  report.add("  the last day", days.at(-1) ?? []);
+  report.add("  the last day", days.at(-1) ?? [], 1);
 
   const seed = Date.now() % 2 ** 31;
   run.say(`warming up; the searches have the seed ${seed}`);
   const kinds = weekSearchesOf(week, seed);
   const alone: Send = (bodies) => indices.search(bodies, 1);
   await timeMixed(kinds, isQuick ? 1 : 3, alone);
-  report.addSearches("", await timeMixed(kinds, rounds, alone), [0.7, 1.5]);
+  const inSearches = await withMainPercent(systems, () => timeMixed(kinds, rounds, alone));
+  report.addSearches("", inSearches.result, [0.7, 1.5]);
+  report.addPercent("main thread in searches", inSearches.percent, mainPercentMax);
   const together: [string, Values][] = [];
   for (const [name, create] of kinds) {
     const bodies = Array.from({ length: 2 * manyClientsCount }, create);

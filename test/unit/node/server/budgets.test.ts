@@ -1,13 +1,14 @@
 /** The limits that all requests, or all copies, of a node share. */
 import { text } from "node:stream/consumers";
 
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 
 import { filtered } from "../../../../src/common/rest/filter-path.js";
 import { payloadOf, withItems } from "../../../../src/node/server/http/responses.js";
 import { heldBytesMax, smallRequestBytesMax } from "../../../../src/node/server/limits.js";
 import { MemoryBudget } from "../../../../src/node/server/requests/memory-budget.js";
 import { newDocumentId } from "../../../../src/node/server/requests/writes.js";
+import { useResources } from "../../../../src/node/server/sizing.js";
 import { WalBudget, type WalOwner } from "../../../../src/node/server/sqlite/wal-budget.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
@@ -23,6 +24,18 @@ describe("the memory of requests", () => {
     first.release();
     await request(2 * heldBytesMax);
     expect(budget.heldBytes).toBe(0);
+  });
+
+  it("rejects a request that is too large for a small node, even if it runs alone", () => {
+    useResources({ memoryBytes: 2 ** 29, threadsCount: 1 });
+    onTestFinished(() => {
+      useResources({ memoryBytes: 2 ** 30, threadsCount: 2 });
+    });
+    const { hold } = new MemoryBudget().lease();
+    hold(64 * 2 ** 20);
+    expect(() => {
+      hold(1);
+    }).toThrow("give the node 1 GiB");
   });
 
   it("counts nothing for a request that has ended", () => {

@@ -2,16 +2,8 @@
 import { expect, it } from "vitest";
 
 import { urgentResidentBytesMin } from "../../../../src/node/server/limits.js";
-import {
-  garbageShareOf,
-  limitGarbage,
-  limitMainGarbage,
-} from "../../../../src/node/server/sqlite/garbage.js";
+import { limitGarbage, limitMainGarbage } from "../../../../src/node/server/sqlite/garbage.js";
 import { collectGarbage } from "../../../support/garbage.js";
-
-it("only a cgroup with less than 1 GiB lowers the limits of garbage", () => {
-  expect([0, 2 ** 28, 2 ** 30, 2 ** 64].map(garbageShareOf)).toEqual([1, 0.25, 1, 1]);
-});
 
 it("the memory of many small objects returns to the system", async () => {
   const objects = Array.from({ length: 250_000 }, () => Array<number>(128).fill(0));

@@ -1,5 +1,5 @@
 /** Writes to data streams, their backing indices, and aliases that roll over. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { Failure, Operation, Outcome } from "../../../../src/node/library/documents.js";
 import type { IndexView } from "../../../../src/node/library/routing/cluster-view.js";
@@ -10,6 +10,7 @@ import {
   type Write,
   type WriteDeps,
 } from "../../../../src/node/server/requests/writes.js";
+import { useResources } from "../../../../src/node/server/sizing.js";
 
 /** A node that knows the name `logs`, with the indices `logs-1`, `logs-2` and so on. */
 class Node {
@@ -128,4 +129,18 @@ describe.each([
     expect(await node.write({})).toEqual([403]);
     expect(node.sent).toHaveLength(followedRolloversCountMax + 1);
   });
+});
+
+it.each([
+  [0.5, ["logs-1", 429]],
+  [1, ["logs-1", "logs-1"]],
+])("with %d GiB, documents of 1 MiB and above give %j", async (gib, expected) => {
+  useResources({ memoryBytes: gib * 2 ** 30, threadsCount: 1 });
+  onTestFinished(() => {
+    useResources({ memoryBytes: 2 ** 30, threadsCount: 2 });
+  });
+  const [fitting, larger] = [new Uint8Array(2 ** 20), new Uint8Array(2 ** 20 + 1)];
+  const node = new Node(false);
+  const results = [await node.write({ source: fitting }), await node.write({ source: larger })];
+  expect(results.flat()).toEqual(expected);
 });

@@ -21,10 +21,12 @@ export interface CreateShardRequest {
   'allowed_disk_format'?: (number);
   'index_disk_format'?: (number);
   'snapshot'?: (_quidditch_data_SnapshotSource | null);
+  'allows_disk_format_3'?: (boolean);
   '_shard_version'?: "shard_version";
   '_allowed_disk_format'?: "allowed_disk_format";
   '_index_disk_format'?: "index_disk_format";
   '_snapshot'?: "snapshot";
+  '_allows_disk_format_3'?: "allows_disk_format_3";
 }
 
 export interface CreateShardRequest__Output {
@@ -41,8 +43,10 @@ export interface CreateShardRequest__Output {
   'allowed_disk_format'?: (number);
   'index_disk_format'?: (number);
   'snapshot'?: (_quidditch_data_SnapshotSource__Output | null);
+  'allows_disk_format_3'?: (boolean);
   '_shard_version'?: "shard_version";
   '_allowed_disk_format'?: "allowed_disk_format";
   '_index_disk_format'?: "index_disk_format";
   '_snapshot'?: "snapshot";
+  '_allows_disk_format_3'?: "allows_disk_format_3";
 }

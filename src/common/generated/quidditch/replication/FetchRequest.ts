@@ -11,8 +11,12 @@ export interface FetchRequest {
   'after_id'?: (string);
   'diverged_ids'?: (string)[];
   'stored_cursor'?: (string);
+  'image_kind'?: (string);
+  'image_cursor'?: (string);
   '_after_id'?: "after_id";
   '_stored_cursor'?: "stored_cursor";
+  '_image_kind'?: "image_kind";
+  '_image_cursor'?: "image_cursor";
 }
 
 export interface FetchRequest__Output {
@@ -23,6 +27,10 @@ export interface FetchRequest__Output {
   'after_id'?: (string);
   'diverged_ids': (string)[];
   'stored_cursor'?: (string);
+  'image_kind'?: (string);
+  'image_cursor'?: (string);
   '_after_id'?: "after_id";
   '_stored_cursor'?: "stored_cursor";
+  '_image_kind'?: "image_kind";
+  '_image_cursor'?: "image_cursor";
 }

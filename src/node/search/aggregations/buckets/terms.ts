@@ -40,6 +40,9 @@ export function terms(options: Options, context: Context): Aggregation {
           documentsOf: (keys) => documentsByKey(groups, keys),
         };
       },
+      // Different segments usually have the same frequent terms.
+      hasFewTerms: (countMax, fieldOf, parts) =>
+        parts.every((part) => (fieldOf(source).valuesIn(part)?.keysCount ?? 0) <= countMax),
       describe(key, scope) {
         const format = scope.formatOf(source);
         const result: Result = { key: format.jsonOf(key) };

@@ -6,7 +6,7 @@
 import { runToEnd, type Steps, mapSteps } from "../../../../common/base/steps.js";
 import type { Key } from "../../fields/keys.js";
 import type { Aggregation, Children, Context, Documents } from "../core/aggregation.js";
-import type { MergeScope, Result, ShardScope } from "../core/aggregation.js";
+import type { MergeScope, Result, ShardScope, SliceCheck } from "../core/aggregation.js";
 import {
   type Bucket,
   bucketOf,
@@ -32,6 +32,8 @@ export interface Terms {
 export interface TermsKind {
   /** @param uncounted Their terms are listed even if no other document has them. */
   termsOf(documents: Documents, uncounted: Documents, scope: ShardScope): Terms;
+  /** Returns true if the shard is known to have at most so many terms. */
+  hasFewTerms?(countMax: number, ...shard: Parameters<SliceCheck>): boolean;
   /** Returns the members of a bucket that show its key. */
   describe(key: Key, scope: MergeScope): Result;
 }
@@ -68,6 +70,7 @@ export const topTermsKeys: readonly string[] = [
 ];
 
 const bytesPerTerm = 80;
+const slicedTermsCountMax = 1000;
 const batchTermsCount = 2 ** 14;
 
 export function topTerms(
@@ -96,6 +99,7 @@ export function topTerms(
     isDecidedByShard: context.isFinal || (order.by === "key" && countMin <= 1),
     showsErrors: options.flag("show_term_doc_count_error") === true,
   };
+  addSliceCheck(selection, context);
   if (isDeferrable) {
     const winnersOf = (summaries: readonly Summary[]): Steps<Key[]> =>
       winnersIn(selection, summaries);
@@ -105,6 +109,14 @@ export function topTerms(
     evaluate: (documents, scope) => evaluate(selection, documents, scope),
     merge: (summaries: readonly Summary[], scope) => merge(selection, summaries, scope),
   };
+}
+
+/** Each slice must send all its terms, which is cheap only without inner aggregations. */
+function addSliceCheck(selection: Selection, { needs, parents }: Context): void {
+  const { children, shardSize, countMin, shardCountMin } = selection;
+  const countMax = isLeaf(children) && parents.length === 0 ? slicedTermsCountMax : shardSize;
+  needs.isDivisible &&= countMin > 0 && shardCountMin <= 1;
+  needs.sliceChecks.push((...shard) => selection.hasFewTerms?.(countMax, ...shard) === true);
 }
 
 /** Keeps the first terms of a shard in limited memory. */
@@ -200,6 +212,7 @@ function evaluate(selection: Selection, documents: Documents, scope: ShardScope)
     const hasInner = byKey !== undefined && (wanted?.has(key) ?? true);
     return [key, hasInner ? bucketOf(children, byKey.get(key) ?? [], scope) : [count]];
   });
+  if (!isDecidedByShard && sent.length < found.termsCount) scope.noteOmittedTerms();
   const error = order.by === "frequent" ? (sent.at(-1)?.count ?? 0) : -1;
   return {
     buckets,

@@ -35,6 +35,8 @@ export interface ShardScope {
   readonly isWeighted: boolean;
   /** Returns false if the exact terms have exceeded the budget. */
   maySendAllTerms(): boolean;
+  /** The merged result then depends on how the documents are divided. */
+  noteOmittedTerms(): void;
   /**
    * Returns the terms that need their inner aggregations, or undefined for all.
    *
@@ -106,7 +108,13 @@ export interface Needs {
   readonly deferrable: Deferrable[];
   /** True if a result depends on documents that do not match the query. */
   readsOthers: boolean;
+  /** False if the result can change when slices of a shard are evaluated separately. */
+  isDivisible: boolean;
+  /** Further conditions for that, which depend on the shard. */
+  readonly sliceChecks: SliceCheck[];
 }
+
+export type SliceCheck = (fieldOf: (source: Source) => Field, parts: readonly Part[]) => boolean;
 
 export interface Deferrable {
   readonly name: string;

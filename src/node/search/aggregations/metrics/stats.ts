@@ -57,6 +57,9 @@ function metricOf(
   const { type } = options.owner;
   const countsRepeats = type !== "min" && type !== "max";
   const source = sourceOf(options, needs.sources, { ...numbers, countsRepeats });
+  // A sum of fractions depends on the order of its parts.
+  if (countsRepeats)
+    needs.sliceChecks.push((fieldOf) => fieldOf(source).format.type.kind === "long");
   return {
     type,
     evaluate(documents, scope) {

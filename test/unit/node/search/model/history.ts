@@ -1,5 +1,9 @@
 /** Changes a copy at random, and compares it with a plain scan after each step. */
 import { deepStrictEqual } from "node:assert";
+import type { StoredDocument } from "../../../../../src/node/library/engine.js";
+import type { PlacedDraft } from "../../../../../src/node/search/blocks/batches.js";
+import { draftOfBodies } from "../../../../../src/node/search/blocks/drafts.js";
+import { Mapping } from "../../../../../src/node/search/fields/mapping.js";
 import { bodyOf } from "../../../../../src/node/search/blocks/body.js";
 import { type BlockSizes, defaultBlockSizes } from "../../../../../src/node/search/limits.js";
 import type {
@@ -91,7 +95,8 @@ class History {
       shard.change({ mapping: { ...changedMapping(this.#dice, shard.rules.mapping) } });
     else if (choice < 12) shard.proposeFields();
     else if (choice < 13) {
-      shard.restart();
+      if (this.#dice.below(2) === 0) shard.restart();
+      else shard.moveByImage(this.#scale.sizes.pageBytesTarget);
       this.#commitRebuild = undefined;
     } else {
       this.#commitRebuild?.();
@@ -157,15 +162,33 @@ class History {
     const sequences = some(0, this.#scale.batchLengthMax, () => this.#sequence++);
     // A recovery does not write in the order of sequence numbers.
     if (below(4) === 0) sequences.reverse();
-    const documents = sequences.map((sequence) => {
+    // A batch with a repeated ID gets no drafts, and a marker ends one.
+    const firstId = below(2) === 0 ? below(this.#scale.idsCount) : undefined;
+    const documents = sequences.map((sequence, at) => {
       const [id, source] = [
-        this.#anyId(),
-        below(8) === 0 ? undefined : randomSource(this.#dice, sequence),
+        firstId === undefined ? this.#anyId() : `é${(firstId + at) % this.#scale.idsCount}`,
+        firstId === undefined && below(5) === 0 ? undefined : randomSource(this.#dice, sequence),
       ];
       this.#stored.set(id, { sequence, source });
       return { id, sequence, term: 1, version: 1, body: source && encoded(source) };
     });
-    this.#shard.apply({ ...drop, removedIds, documents });
+    this.#shard.apply({ ...drop, removedIds, documents, drafts: this.#draftsOf(documents) });
+  }
+
+  /** The rules of a draft can be older or newer than those of the next build. */
+  #draftsOf(documents: readonly StoredDocument[]): PlacedDraft[] {
+    const { below } = this.#dice;
+    const { rules, sizes } = this.#shard;
+    const drafts: PlacedDraft[] = [];
+    for (let start = below(2), end; start < documents.length; start = end + below(2)) {
+      end = start + 1 + below(documents.length - start);
+      const bodies = documents.slice(start, end).flatMap(({ body }) => body ?? []);
+      const mapping =
+        below(8) === 0 ? { ...changedMapping(this.#dice, rules.mapping) } : rules.mapping;
+      const bytes = draftOfBodies(bodies, new Mapping({ ...rules, mapping }), sizes);
+      if (bytes !== undefined && bodies.length === end - start) drafts.push({ start, end, bytes });
+    }
+    return drafts;
   }
 
   #checkScored(query: object, matches: readonly PlainDocument[]): void {
