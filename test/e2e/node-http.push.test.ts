@@ -200,11 +200,11 @@ describe("an unsupported OpenSearch feature", () => {
     ["_rethrottle", "POST /_reindex/n1:1/_rethrottle", {}, 501, "cancel the task"],
     ["a search template", "POST /a/_search/template", {}, 501, "[_search]"],
     [
-      "a character filter",
+      "an unknown character filter",
       "POST /_analyze",
       { text: "a", char_filter: ["x"] },
       400,
-      "[char_filter]",
+      "char_filter [x]",
     ],
   ];
 

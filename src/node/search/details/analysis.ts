@@ -7,7 +7,7 @@ import { type Rule, textOf } from "../fields/rule.js";
 import { choiceOf, listOf, optionsOf, scalarOf } from "../queries/syntax.js";
 import { invalidValue, preview } from "../request-error.js";
 import { type Analyzer, Analyzers } from "../words/analyzers.js";
-import { wordLengthDefault } from "../words/limits.js";
+import { gramsPerTextMax, gramUnitsPerTextMax, wordLengthDefault } from "../words/limits.js";
 import {
   analyzedFiltersMax,
   analyzedWordsLengthMax,
@@ -16,9 +16,13 @@ import {
 } from "./limits.js";
 import { mappedRuleOf } from "./source-values.js";
 
+/** The name or the definition of a part of an analyzer. */
+type Part = readonly [kind: "char_filter" | "tokenizer" | "filter", given: unknown];
+
 /** An analyzer, or the parts of an analyzer up to the named one. */
 interface Stage {
   readonly name: string;
+  readonly isCharFilter?: boolean;
   readonly analyzer: Omit<Analyzer, "signature">;
 }
 
@@ -44,48 +48,66 @@ export function* analysisOf(given: JsonObject, mapping: Mapping): Steps<JsonObje
   const stages = parts.length > 0 ? customStages(parts, mapping) : [namedStage(request, mapping)];
   const countMax = indexLimitOf(mapping.rules.settings, "index.analyze.max_token_count");
   const results: JsonObject[] = [];
+  const charfilters: JsonObject[] = [];
   // Each stage runs also without `explain`, so that no filter receives too many words.
-  for (const { name, analyzer } of stages) {
-    results.push({ name, tokens: tokensOf(texts, analyzer, countMax) });
+  for (const { name, analyzer, isCharFilter = false } of stages) {
+    if (isCharFilter) charfilters.push({ name, filtered_text: filteredTexts(texts, analyzer) });
+    else results.push({ name, tokens: tokensOf(texts, analyzer, countMax) });
     yield;
   }
   if (explain === "false") return { tokens: results.at(-1)?.["tokens"] };
   const [first, ...tokenfilters] = results;
   if (parts.length === 0) return { detail: { custom_analyzer: false, analyzer: first } };
-  return { detail: { custom_analyzer: true, charfilters: [], tokenizer: first, tokenfilters } };
+  return { detail: { custom_analyzer: true, charfilters, tokenizer: first, tokenfilters } };
 }
 
-/** Returns the tokenizer and the filters, if the request has any. */
-function partsOf(request: JsonObject): unknown[] {
-  if (listOf(request["char_filter"]).length > 0) {
-    throw invalidValue("[_analyze] does not support [char_filter]; remove it");
-  }
-  const filters = listOf(request["filter"]);
-  if (request["tokenizer"] === undefined && filters.length === 0) return [];
+/** Returns the parts in the order of their use, if the request has any. */
+function partsOf(request: JsonObject): Part[] {
+  const listed = (kind: Part[0]): Part[] => {
+    const list = listOf(request[kind]);
+    if (list.length <= analyzedFiltersMax) return list.map((given) => [kind, given]);
+    throw invalidValue(`[${kind}] has more than ${analyzedFiltersMax} filters; use fewer`);
+  };
+  const tokenizer: Part = ["tokenizer", request["tokenizer"] ?? "keyword"];
+  const parts = [...listed("char_filter"), tokenizer, ...listed("filter")];
+  if (request["tokenizer"] === undefined && parts.length === 1) return [];
   const named = ["analyzer", "normalizer", "field"].find((key) => key in request);
-  if (named !== undefined) {
-    throw invalidValue(`[${named}] excludes [tokenizer] and [filter]; remove one of them`);
-  }
-  if (filters.length <= analyzedFiltersMax) return [request["tokenizer"] ?? "keyword", ...filters];
-  throw invalidValue(`[filter] has more than ${analyzedFiltersMax} filters; use fewer`);
+  if (named === undefined) return parts;
+  throw invalidValue(
+    `[${named}] excludes [tokenizer] and [filter], and also [char_filter]; remove one of them`,
+  );
 }
 
-function* customStages(parts: readonly unknown[], mapping: Mapping): Generator<Stage> {
-  const settings = { ...mapping.rules.settings };
-  const names: string[] = [];
-  for (const [at, part] of parts.entries()) {
-    const kind = at === 0 ? "tokenizer" : "filter";
+function* customStages(parts: readonly Part[], mapping: Mapping): Generator<Stage> {
+  const prefix = "index.analysis.analyzer._request";
+  const settings: Record<string, string> = {
+    ...mapping.rules.settings,
+    [`${prefix}.tokenizer`]: "keyword",
+  };
+  const names: Record<Part[0], string[]> = { char_filter: [], tokenizer: [], filter: [] };
+  for (const [at, [kind, part]] of parts.entries()) {
     const name = isJsonObject(part) ? `_${at}` : String(scalarOf(kind, part));
     for (const [key, value] of Object.entries(isJsonObject(part) ? part : {})) {
       const text = textOf(value) ?? JSON.stringify(listOf(value).map(textOf));
       settings[`index.analysis.${kind}.${name}.${key}`] = text;
     }
-    if (at > 0) names.push(name);
-    settings[`index.analysis.analyzer._request.${kind}`] = at > 0 ? JSON.stringify(names) : name;
+    names[kind].push(name);
+    settings[`${prefix}.${kind}`] = kind === "tokenizer" ? name : JSON.stringify(names[kind]);
     const analyzer = new Analyzers(settings).analyzer("_request");
     if ("problem" in analyzer) throw unsupported(analyzer.problem);
-    yield { name: isJsonObject(part) ? `__anonymous__${preview(part["type"])}` : name, analyzer };
+    const shown = isJsonObject(part) ? `__anonymous__${preview(part["type"])}` : name;
+    yield { name: shown, analyzer, isCharFilter: kind === "char_filter" };
   }
+}
+
+function filteredTexts(texts: string[], { filterText }: Stage["analyzer"]): string[] {
+  let length = 0;
+  return texts.map((given) => {
+    const text = filterText?.(given) ?? given;
+    length += text.length;
+    requireFewWords(0, length, 0);
+    return text;
+  });
 }
 
 function namedStage(request: JsonObject, mapping: Mapping): Stage {
@@ -125,15 +147,17 @@ function unsupported(problem: string): Error {
 function tokensOf(texts: string[], analyzer: Stage["analyzer"], countMax: number): JsonObject[] {
   const tokens: JsonObject[] = [];
   let [offset, firstPosition, length] = [0, 0, 0];
+  requireSmallOutput(texts, analyzer);
   for (const text of texts) {
     const positionsCount = analyzer.analyze(text, (token, position, start, end) => {
       length += token.length;
       requireFewWords(tokens.length + 1, length, countMax);
+      const original = analyzer.filterText === undefined ? text.slice(start, end) : token;
       tokens.push({
         token,
         start_offset: offset + start,
         end_offset: offset + end,
-        type: analyzer.hasStandardWords === true ? typeOf(text.slice(start, end)) : "word",
+        type: analyzer.hasStandardWords === true ? typeOf(original) : "word",
         position: firstPosition + position,
       });
     });
@@ -141,6 +165,22 @@ function tokensOf(texts: string[], analyzer: Stage["analyzer"], countMax: number
     firstPosition += positionsCount + analyzer.positionGap;
   }
   return tokens;
+}
+
+/** A filter can remove most words of a named analyzer, so the result alone does not limit the work. */
+function requireSmallOutput(texts: string[], { makesGrams, sizeOf }: Stage["analyzer"]): void {
+  if (makesGrams !== true || sizeOf === undefined || texts.length === 1) return;
+  let [count, length] = [0, 0];
+  for (const text of texts) {
+    const size = sizeOf(text);
+    count += size.count;
+    length += size.length;
+    if (count > gramsPerTextMax || length > gramUnitsPerTextMax) {
+      throw invalidValue(
+        "the analyzer creates too many words for these texts; use a shorter [text]",
+      );
+    }
+  }
 }
 
 function typeOf(word: string): string {

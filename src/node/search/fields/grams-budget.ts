@@ -1,4 +1,7 @@
-/** Limits the n-grams of one document, which can be many times as large as its source. */
+/**
+ * Limits the n-grams of one document, which can be many times as large as its source. The words of
+ * other analyzers that multiply a text, such as shingles, count as n-grams.
+ */
 import { isJsonObject, type JsonObject } from "../../../common/base/canonical-json.js";
 import { invalidValue, type RequestError } from "../request-error.js";
 import type { Analyzer } from "../words/analyzers.js";
@@ -15,6 +18,7 @@ interface SourceSize {
   length: number;
 }
 
+const noOutput = { count: 0, length: 0 };
 const sizes = new WeakMap<JsonObject, SourceSize>();
 
 /**
@@ -26,11 +30,7 @@ export function fitsGramsShare(analyzer: Analyzer, text: string, source: JsonObj
   const size = sizes.get(source) ?? measure(source, { valuesCount: 0, length: 0 });
   sizes.set(source, size);
   const share = Math.max(1 / size.valuesCount, text.length / Math.max(1, size.length));
-  let [count, length] = [0, 0];
-  analyzer.analyze(text, (gram) => {
-    count++;
-    length += gram.length;
-  });
+  const { count, length } = analyzer.sizeOf?.(text) ?? noOutput;
   return count <= share * countMax && length <= share * lengthMax;
 }
 
@@ -59,14 +59,13 @@ export class GramsBudget {
     for (const inner of multiFields) this.spend(inner, value);
     if (this.problem !== undefined || analyzers?.index.makesGrams !== true || !isScalar(value))
       return;
-    analyzers.index.analyze(String(value), ({ length }) => {
-      this.#count++;
-      this.#length += length;
-    });
+    const { count, length } = analyzers.index.sizeOf?.(String(value)) ?? noOutput;
+    this.#count += count;
+    this.#length += length;
     if (this.#count <= countMax && this.#length <= lengthMax) return;
     this.problem = invalidValue(
       `with field [${name}], the document exceeds ${countMax} n-grams or ${lengthMax} characters in n-grams; ` +
-        "use a shorter text or a lower [max_gram]",
+        "shingles, paths, repeated keywords and replacements count too; use a shorter text or a lower [max_gram]",
     );
   }
 }

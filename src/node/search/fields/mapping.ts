@@ -57,7 +57,9 @@ export class Mapping {
     this.hasCustomAnalyzers = Object.keys(settings).some((key) =>
       key.startsWith("index.analysis."),
     );
-    this.mayHaveGrams = Object.values(settings).some((value) => /gram/i.test(value));
+    this.mayHaveGrams = Object.values(settings).some((value) =>
+      /gram|shingle|hierarchy|keyword_repeat|=>/i.test(value),
+    );
     this.#context = {
       settings,
       analyzers: new Analyzers(settings),

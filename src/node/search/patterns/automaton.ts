@@ -32,7 +32,7 @@ export interface PatternOptions {
   readonly budget?: PatternBudget;
 }
 
-interface Automaton {
+export interface Automaton {
   /** The first code point of each class of characters, in rising order. */
   readonly boundaries: readonly number[];
   /** The next state, at `state * boundaries.length + class`. */
@@ -41,26 +41,36 @@ interface Automaton {
 }
 
 /** No character leads out of the first two states. */
-const [failedState, matchedState, firstState] = [0, 1, 2];
+const [failedState, matchedState] = [0, 1];
+export const firstState = 2;
 
 /** @throws RequestError if the pattern is too long or too complex */
 export function compiled(
   source: string,
-  { budget = { stepsCount: 0 }, ignoresCase = false }: PatternOptions,
+  options: PatternOptions,
   parse: (expressions: Expressions) => Expression,
 ): TextPattern {
+  const automaton = parsedAutomaton(source, options, parse);
+  return {
+    start: startOf(automaton),
+    letters: requiredLettersOf(automaton),
+    ...matchersOf(automaton),
+  };
+}
+
+/** @throws RequestError if the pattern is too long or too complex */
+export function parsedAutomaton(
+  source: string,
+  { budget = { stepsCount: 0 }, ignoresCase = false }: PatternOptions,
+  parse: (expressions: Expressions) => Expression,
+): Automaton {
   if (source.length > patternLengthMax) {
     throw invalidValue(`a pattern has more than ${patternLengthMax} characters; shorten it`);
   }
   // Some patterns take long to read, but build almost nothing.
   budget.stepsCount += source.length;
   const expressions = new Expressions(budget, ignoresCase);
-  const automaton = automatonOf(parse(expressions), expressions);
-  return {
-    start: startOf(automaton),
-    letters: requiredLettersOf(automaton),
-    ...matchersOf(automaton),
-  };
+  return automatonOf(parse(expressions), expressions);
 }
 
 function automatonOf(root: Expression, expressions: Expressions): Automaton {
@@ -139,7 +149,8 @@ function matchersOf({ boundaries, transitions, areFinal }: Automaton): Omit<Text
   return { matches, asciiTest };
 }
 
-function classOf(boundaries: readonly number[], codePoint: number): number {
+/** Returns the index of the last boundary that is not above the code point. */
+export function classOf(boundaries: readonly number[], codePoint: number): number {
   let [low, high] = [0, boundaries.length];
   while (high - low > 1) {
     const middle = (low + high) >> 1;

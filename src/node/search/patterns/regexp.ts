@@ -1,6 +1,7 @@
 /** Regular expressions in the syntax of Lucene. They always match a whole text. */
 import { preview, RequestError } from "../request-error.js";
-import { compiled, type PatternOptions, type TextPattern } from "./automaton.js";
+import { type Automaton, compiled, parsedAutomaton } from "./automaton.js";
+import type { PatternOptions, TextPattern } from "./automaton.js";
 import type { Expression, Expressions } from "./expressions.js";
 import { groupLevelsMax } from "./limits.js";
 
@@ -20,6 +21,13 @@ const namedClasses: ReadonlyMap<string, readonly string[]> = new Map([
 export function regexpPatternOf(source: string, options: RegexpOptions = {}): TextPattern {
   return compiled(source, options, (expressions) =>
     new RegexpParser(source, expressions, options.disabledOperators ?? "").parse(),
+  );
+}
+
+/** @throws RequestError if the pattern is invalid or too complex */
+export function regexpAutomatonOf(source: string, options: PatternOptions): Automaton {
+  return parsedAutomaton(source, options, (expressions) =>
+    new RegexpParser(source, expressions, "").parse(),
   );
 }
 

@@ -2,12 +2,20 @@
  * The analyzers and normalizers of an index. Their words are stored, so a part that changes its
  * output must also change its `id`.
  */
-import { builtInChain, type Chain, legacyAnalyzerName } from "./built-in-analyzers.js";
-import { isAscii, wellFormed } from "./code-points.js";
-import type { Filter, OnWord, Split } from "./components.js";
+import { builtInChain, legacyAnalyzerName } from "./built-in-analyzers.js";
+import { charFilterOf } from "./char-filters.js";
+import { wellFormed } from "./code-points.js";
+import type { Chain, CharFilter, Filter, OnWord } from "./components.js";
 import { Definition, UnsupportedError } from "./definition.js";
 import { filterOf, lowerCaseFilter } from "./filters.js";
-import { filtersPerAnalyzerMax } from "./limits.js";
+import {
+  analyzerUnitsPerUnitMax,
+  charFiltersPerAnalyzerMax,
+  filtersPerAnalyzerMax,
+} from "./limits.js";
+import { normalizerUnitsPerUnitMax, patternsPerIndexMax } from "./limits.js";
+import { filtered, normalizationOf, type OutputSize, outputSizeOf, splitOf } from "./pipeline.js";
+import { elidedArticles } from "./spellings.js";
 import { tokenizerOf } from "./tokenizers.js";
 
 export { legacyAnalyzerName, type OnWord };
@@ -27,7 +35,11 @@ export interface Analyzer {
   readonly positionGap: number;
   /** True if the words can be much larger than the text. */
   readonly makesGrams?: boolean;
-  /** True if a filter can put equal n-grams at one position. */
+  /** Returns the size that the limits for n-grams count. */
+  readonly sizeOf?: (text: string) => OutputSize;
+  /** Applies the character filters, if there are any. */
+  readonly filterText?: (text: string) => string;
+  /** True if equal words can be at one position. */
   readonly repeatsGrams?: boolean;
   /** True if a column keeps only the first occurrence of a word in a document. */
   readonly countsOnce?: boolean;
@@ -41,11 +53,11 @@ export interface Normalizer {
 }
 
 export interface Unsupported {
-  /** A noun phrase, such as "the tokenizer [pattern] of the analyzer [x]". */
+  /** A noun phrase, such as "the tokenizer [thai] of the analyzer [x]". */
   readonly problem: string;
 }
 
-type Kind = "analyzer" | "normalizer" | "tokenizer" | "filter";
+type Kind = "analyzer" | "normalizer" | "char_filter" | "tokenizer" | "filter";
 type Options = (readonly [name: string, value: string])[];
 
 const positionGapDefault = 100;
@@ -58,11 +70,21 @@ const presets: ReadonlyMap<string, Options> = new Map([
   ["normalizer.lowercase", Object.entries({ filter: "lowercase" })],
   ["normalizer.default", []],
   ["filter.edge_ngram", Object.entries({ type: "edge_ngram", max_gram: "1" })],
+  ["filter.truncate", Object.entries({ type: "truncate", length: "10" })],
+  [
+    "filter.elision",
+    Object.entries({
+      type: "elision",
+      articles: elidedArticles.french.replaceAll(" ", ","),
+      articles_case: "true",
+    }),
+  ],
 ]);
 
 export class Analyzers {
   /** The keys have the form `filter.NAME`. */
   readonly #defined = new Map<string, Options>();
+  readonly #patterns = new Set<string>();
   readonly #analyzers = new Map<string, Analyzer | Unsupported>();
   readonly #normalizers = new Map<string, Normalizer | Unsupported>();
 
@@ -74,6 +96,7 @@ export class Analyzers {
       const options = this.#defined.get(owner) ?? [];
       options.push([option, value]);
       this.#defined.set(owner, options);
+      if (option === "pattern" && /^(tokenizer|analyzer)\./.test(owner)) this.#patterns.add(value);
     }
   }
 
@@ -92,12 +115,8 @@ export class Analyzers {
         const positionGap = isCustom
           ? definition.integer("position_increment_gap", positionGapDefault, 0)
           : positionGapDefault;
-        const makesGrams = chain.some((part) => part.makesGrams);
-        const repeatsGrams = chain.slice(1).some((filter) => filter.makesGrams);
-        const signature = signatureOf(chain);
-        const hasStandardWords = chain[0].id.startsWith("standard ");
-        const steps = { analyze: splitOf(chain), normalize: normalizationOf(chain) };
-        return { signature, ...steps, positionGap, makesGrams, repeatsGrams, hasStandardWords };
+        const charFilters = isCustom ? this.#charFilters(definition, "analyzer") : [];
+        return analyzerOf(charFilters, chain, positionGap);
       }),
     );
   }
@@ -106,11 +125,12 @@ export class Analyzers {
     return cached(this.#normalizers, name, () =>
       this.#build("normalizer", name, undefined, (type, definition): Normalizer => {
         if (type !== "custom") throw definition.unsupportedValue("type", type);
+        const charFilters = this.#charFilters(definition, "normalizer");
         const filters = this.#filters(definition, (filter) => filter.normalize !== undefined);
-        const steps = filters.flatMap((filter) => filter.normalize ?? []);
+        const normalize = normalizationOf(charFilters, filters);
         return {
-          signature: signatureOf([{ id: "normalizer" }, ...filters]),
-          normalize: (text) => steps.reduce((result, step) => step(result), wellFormed(text)),
+          signature: signatureOf([{ id: "normalizer" }, ...charFilters, ...filters]),
+          normalize: (text) => normalize(wellFormed(text)),
         };
       }),
     );
@@ -125,6 +145,14 @@ export class Analyzers {
     const [key, label] = [`${kind}.${name}`, `the ${kind} [${name}]`];
     const options = this.#defined.get(key) ?? presets.get(key) ?? [["type", name]];
     const definition = new Definition(owner?.labelOf(label) ?? label, options);
+    if (
+      this.#patterns.size > patternsPerIndexMax &&
+      options.some(([option]) => option === "pattern")
+    ) {
+      throw definition.unsupported(
+        `the pattern, in an index with more than ${patternsPerIndexMax},`,
+      );
+    }
     const created = create(definition.text("type") ?? "custom", definition);
     definition.requireAllRead();
     return created;
@@ -143,9 +171,24 @@ export class Analyzers {
     return chain;
   }
 
+  #charFilters(definition: Definition, owner: "analyzer" | "normalizer"): readonly CharFilter[] {
+    const names = definition.list("char_filter") ?? [];
+    if (names.length > charFiltersPerAnalyzerMax) {
+      throw definition.unsupported(`the char_filters after the first ${charFiltersPerAnalyzerMax}`);
+    }
+    const growthMax = owner === "analyzer" ? analyzerUnitsPerUnitMax : normalizerUnitsPerUnitMax;
+    let growth = 1;
+    return names.map((name) => {
+      const filter = this.#build("char_filter", name, definition, charFilterOf);
+      const label = `the char_filter [${name}]`;
+      if (owner === "normalizer" && !filter.normalizes) throw definition.unsupported(label);
+      growth *= filter.growth;
+      if (growth <= growthMax) return filter;
+      throw definition.unsupported(`replacements over ${growthMax} times as long in ${label}`);
+    });
+  }
+
   #filters(definition: Definition, isAllowed: (filter: Filter) => boolean): readonly Filter[] {
-    const [charFilter] = definition.list("char_filter") ?? [];
-    if (charFilter !== undefined) throw definition.unsupported(`the char_filter [${charFilter}]`);
     const names = definition.list("filter") ?? [];
     if (names.length > filtersPerAnalyzerMax) {
       throw definition.unsupported(`the filters after the first ${filtersPerAnalyzerMax}`);
@@ -177,28 +220,27 @@ function cached<T>(
   return result;
 }
 
-function normalizationOf([tokenizer, ...filters]: Chain): (text: string) => string {
-  const steps = tokenizer.id === "lowercase" ? [lowerCaseFilter, ...filters] : filters;
-  return (text) => steps.reduce((result, step) => step.normalize?.(result) ?? result, text);
-}
-
-function splitOf([tokenizer, ...filters]: Chain): Split {
-  const { split } = tokenizer;
-  const through = (used: readonly Filter[]): Split => {
-    if (used.length === 0) return split;
-    return (text, onWord) =>
-      split(
-        text,
-        used.reduceRight((next, filter) => filter.before(next), onWord),
-      );
+function analyzerOf(
+  charFilters: readonly CharFilter[],
+  chain: Chain,
+  positionGap: number,
+): Analyzer {
+  const [tokenizer, ...filters] = chain;
+  const repeatsGrams =
+    filters.some((one) => one.makesGrams) || chain.some((one) => one.resizes === "up");
+  const normalizing = tokenizer.id === "lowercase" ? [lowerCaseFilter, ...filters] : filters;
+  return {
+    signature: signatureOf([...charFilters, ...chain]),
+    analyze: splitOf(charFilters, chain),
+    normalize: normalizationOf(charFilters, normalizing),
+    positionGap,
+    makesGrams:
+      repeatsGrams || tokenizer.makesGrams === true || charFilters.some((one) => one.growth > 1),
+    sizeOf: (text) => outputSizeOf(charFilters, chain, text),
+    ...(charFilters.length > 0 && { filterText: (text) => filtered(charFilters, text).text }),
+    repeatsGrams,
+    hasStandardWords: tokenizer.id.startsWith("standard "),
   };
-  const general = through(filters);
-  // Only `custom_token_chars` can make the boundaries of words depend on case.
-  if (filters[0] !== lowerCaseFilter || tokenizer.makesGrams) return general;
-  // Converting an ASCII text at once is much faster than converting each word.
-  const lowered = through(filters.slice(1));
-  return (text, onWord) =>
-    isAscii(text) ? lowered(text.toLowerCase(), onWord) : general(text, onWord);
 }
 
 /** Returns the 64-bit FNV-1a hash of the IDs. */

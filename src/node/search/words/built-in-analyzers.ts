@@ -1,15 +1,15 @@
 /** The tokenizers and filters of the analyzer types other than `custom`. */
 import { lowerCase } from "./code-points.js";
-import type { Filter, Tokenizer } from "./components.js";
+import type { Chain } from "./components.js";
 import type { Definition } from "./definition.js";
-import { languageOf, lowerCaseFilter, stemFilter, stopFilter, stopWordsOf } from "./filters.js";
+import { languageOf, lowerCaseFilter, stemFilter, stops } from "./filters.js";
+import { languageChain } from "./language-analyzers.js";
 import { legacyTokenizer } from "./legacy-tokenizer.js";
 import { wordLengthDefault } from "./limits.js";
+import { javaPatternTokenizer } from "./pattern-tokenizers.js";
 import { standardTokenizer } from "./standard-tokenizer.js";
 import { porterStemmer, possessiveStemmer, snowballStemmers } from "./stemmers.js";
 import { tokenizerOf, whitespaceTokenizer } from "./tokenizers.js";
-
-export type Chain = readonly [Tokenizer, ...Filter[]];
 
 /** The analyzer that gives the words of release 0.6. */
 export const legacyAnalyzerName = "quidditch_0_6";
@@ -32,17 +32,24 @@ export function builtInChain(type: string, definition: Definition): Chain {
       return englishChain(definition);
     case "snowball":
       return snowballChain(definition);
+    case "pattern":
+      return patternChain(definition);
     case legacyAnalyzerName:
       return [legacyTokenizer];
-    default:
-      throw definition.unsupportedValue("type", type);
+    default: {
+      const chain = languageChain(type, definition);
+      if (chain === undefined) throw definition.unsupportedValue("type", type);
+      return chain;
+    }
   }
 }
 
-function stops(definition: Definition, fallback: string): readonly Filter[] {
-  const words = stopWordsOf(definition, fallback);
-  const ignoresCase = definition.flag("stopwords_case");
-  return words.length === 0 ? [] : [stopFilter(words, ignoresCase)];
+function patternChain(definition: Definition): Chain {
+  return [
+    javaPatternTokenizer(definition, false),
+    ...(definition.flag("lowercase", true) ? [lowerCaseFilter] : []),
+    ...stops(definition, "_none_"),
+  ];
 }
 
 function englishChain(definition: Definition): Chain {

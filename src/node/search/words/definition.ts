@@ -45,8 +45,8 @@ export class Definition {
     return value;
   }
 
-  flag(name: string): boolean {
-    return this.choice(name, "false", "true") === "true";
+  flag(name: string, fallback = false): boolean {
+    return this.choice(name, String(fallback), String(!fallback)) === "true";
   }
 
   integer(name: string, fallback: number, min: number, max: number = 2 ** 31 - 1): number {
@@ -67,10 +67,36 @@ export class Definition {
     return jsonListOf(text) ?? items.filter((item) => item !== "");
   }
 
+  /** If the list is missing, the error names its unsupported substitute, such as `NAME_path`. */
+  requiredList(name: string): readonly string[] {
+    const list = this.list(name);
+    if (list !== undefined) return list;
+    const other = [...this.#unread.keys()].find((key) => key.startsWith(`${name}_p`));
+    throw this.unsupported(
+      other === undefined ? `the missing option [${name}]` : `the option [${other}]`,
+    );
+  }
+
   requireAllRead(): void {
     const [name] = [...this.#unread.keys()].sort();
     if (name !== undefined) throw this.unsupported(`the option [${name}]`);
   }
+}
+
+/** Returns the part of an `id` for a set of words. */
+export function listId(words: ReadonlySet<string>): string {
+  return JSON.stringify([...words].sort());
+}
+
+const escapes: Readonly<Record<string, string>> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
+
+/** Decodes escapes such as `\n` and `\u0020`. Returns undefined if one is incomplete. */
+export function unescaped(text: string): string | undefined {
+  const escape = /\\(u[\da-fA-F]{4}|[^u])/g;
+  if (text.replace(escape, "").includes("\\")) return undefined;
+  return text.replace(escape, (_, code: string) =>
+    code.length > 1 ? String.fromCharCode(parseInt(code.slice(1), 16)) : (escapes[code] ?? code),
+  );
 }
 
 function jsonListOf(text: string): readonly string[] | undefined {

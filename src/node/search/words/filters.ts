@@ -1,39 +1,50 @@
 /** Builds token filters from their definitions. */
 import folder from "fold-to-ascii";
-import { categories, category, isAscii, lowerCase } from "./code-points.js";
+import { ownValue } from "../../../common/base/own-value.js";
+import { categories, category, isAscii, lowerCase, wellFormed } from "./code-points.js";
 import type { Filter } from "./components.js";
-import type { Definition } from "./definition.js";
+import { type Definition, listId } from "./definition.js";
 import { Grams, gramSizesOf } from "./grams.js";
+import { keywordRepeatFilter, uniqueFilter } from "./repeats.js";
+import { shingleFilter } from "./shingles.js";
+import { reversed, withoutArticle, withUsualWidth } from "./spellings.js";
 import { porterStemmer, snowballStemmers, type Stemmer, stemmerOf } from "./stemmers.js";
-
-const englishStopWords = `a an and are as at be but by for if in into is it no not of on or such
-  that the their then there these they this to was will with`.split(/\s+/);
+import { stopWordsOf } from "./stop-words.js";
 
 export const lowerCaseFilter: Filter = normalizing("lowercase", lowerCase);
 
+const builders: Readonly<Record<string, (definition: Definition, type: string) => Filter>> = {
+  asciifolding: (definition, type) =>
+    definition.flag("preserve_original") ? preservingFolder : normalizing(type, folded),
+  cjk_width: (_, type) => normalizing(type, withUsualWidth),
+  edge_ngram: gramFilter,
+  elision: (definition) =>
+    elisionFilter(definition.requiredList("articles"), definition.flag("articles_case")),
+  keyword_marker: keywordMarker,
+  keyword_repeat: () => keywordRepeatFilter,
+  length: lengthFilter,
+  lowercase: () => lowerCaseFilter,
+  ngram: gramFilter,
+  porter_stem: () => stemFilter(porterStemmer),
+  remove_duplicates: () => uniqueFilter(true),
+  reverse: (_, type) => mapping(type, reversed),
+  shingle: shingleFilter,
+  snowball: languageFilter,
+  stemmer: languageFilter,
+  stop(definition) {
+    definition.choice("remove_trailing", "true");
+    return stopFilter(stopWordsOf(definition, "_english_"), definition.flag("ignore_case"));
+  },
+  trim: (_, type) => normalizing(type, trimmed),
+  truncate: truncateFilter,
+  unique: (definition) => uniqueFilter(definition.flag("only_on_same_position")),
+};
+
 /** @throws UnsupportedError */
 export function filterOf(type: string, definition: Definition): Filter {
-  switch (type) {
-    case "lowercase":
-      return lowerCaseFilter;
-    case "asciifolding":
-      return definition.flag("preserve_original") ? preservingFolder : normalizing(type, folded);
-    case "trim":
-      return normalizing(type, trimmed);
-    case "stop":
-      definition.choice("remove_trailing", "true");
-      return stopFilter(stopWordsOf(definition, "_english_"), definition.flag("ignore_case"));
-    case "ngram":
-    case "edge_ngram":
-      return gramFilter(type, definition);
-    case "porter_stem":
-      return stemFilter(porterStemmer);
-    case "snowball":
-    case "stemmer":
-      return languageFilter(type, definition);
-    default:
-      throw definition.unsupportedValue("type", type);
-  }
+  const build = ownValue(builders, type);
+  if (build === undefined) throw definition.unsupportedValue("type", type);
+  return build(definition, type);
 }
 
 export function languageOf(definition: Definition): string {
@@ -41,7 +52,7 @@ export function languageOf(definition: Definition): string {
   return definition.text("language") ?? name ?? "English";
 }
 
-function languageFilter(type: string, definition: Definition): Filter {
+function languageFilter(definition: Definition, type: string): Filter {
   const language = languageOf(definition);
   const name = lowerCase(language);
   const stemmer = type === "snowball" ? snowballStemmers.get(name) : stemmerOf(name);
@@ -49,20 +60,21 @@ function languageFilter(type: string, definition: Definition): Filter {
   return stemFilter(stemmer);
 }
 
-export function stemFilter({ id, stem }: Stemmer, exclusions: readonly string[] = []): Filter {
-  if (exclusions.length === 0) return mapping(id, stem);
+export function stemFilter(stemmer: Stemmer, exclusions: readonly string[] = []): Filter {
+  const { id, stem } = stemmer;
+  if (stemmer.changesKeywords) return mapping(id, stem);
+  if (exclusions.length === 0) return exceptKeywords(id, stem);
   const excluded = new Set(exclusions);
-  return mapping(`${id} ${listId(excluded)}`, (word) => (excluded.has(word) ? word : stem(word)));
+  return exceptKeywords(`${id} ${listId(excluded)}`, (word) =>
+    excluded.has(word) ? word : stem(word),
+  );
 }
 
-/** @param fallback The name of a predefined list, such as `_english_`. */
-export function stopWordsOf(definition: Definition, fallback: string): readonly string[] {
-  return (definition.list("stopwords") ?? [fallback]).flatMap((word) => {
-    if (word === "_english_") return englishStopWords;
-    if (word === "_none_") return [];
-    if (/^_[a-z]+_$/.test(word)) throw definition.unsupportedValue("stopwords", word);
-    return [word];
-  });
+/** Returns the stop filter of a built-in analyzer, unless it has no stop words. */
+export function stops(definition: Definition, fallback: string): readonly Filter[] {
+  const words = stopWordsOf(definition, fallback);
+  const ignoresCase = definition.flag("stopwords_case");
+  return words.length === 0 ? [] : [stopFilter(words, ignoresCase)];
 }
 
 export function stopFilter(words: readonly string[], ignoresCase: boolean): Filter {
@@ -75,8 +87,54 @@ export function stopFilter(words: readonly string[], ignoresCase: boolean): Filt
   };
 }
 
-function listId(words: ReadonlySet<string>): string {
-  return JSON.stringify([...words].sort());
+export function elisionFilter(given: readonly string[], ignoresCase: boolean): Filter {
+  const articles = new Set(ignoresCase ? given.map(lowerCase) : given);
+  const id = `elision ${ignoresCase} ${listId(articles)}`;
+  return normalizing(id, (word) => withoutArticle(word, articles, ignoresCase));
+}
+
+function keywordMarker(definition: Definition): Filter {
+  const ignoresCase = definition.flag("ignore_case");
+  const given = definition.requiredList("keywords");
+  const keywords = new Set(ignoresCase ? given.map(lowerCase) : given);
+  return {
+    id: `keyword_marker ${ignoresCase} ${listId(keywords)}`,
+    before: (next, pass) => (word, position, start, end) => {
+      const wasKeyword = pass.isKeyword;
+      pass.isKeyword ||= keywords.has(ignoresCase ? lowerCase(word) : word);
+      next(word, position, start, end);
+      pass.isKeyword = wasKeyword;
+    },
+  };
+}
+
+/** Lengths are in UTF-16 units. */
+function lengthFilter(definition: Definition): Filter {
+  const min = definition.integer("min", 0, 0);
+  const max = definition.integer("max", 2 ** 31 - 1, min);
+  return {
+    id: `length ${min} ${max}`,
+    resizes: "down",
+    before: (next) => (word, position, start, end) => {
+      if (word.length >= min && word.length <= max) next(word, position, start, end);
+    },
+  };
+}
+
+function truncateFilter(definition: Definition): Filter {
+  const length = definition.integer("length", 0, 1);
+  const truncated = (word: string): string =>
+    word.length > length ? wellFormed(word.slice(0, length)) : word;
+  return { ...exceptKeywords(`truncate ${length}`, truncated), resizes: "down" };
+}
+
+function exceptKeywords(id: string, change: (word: string) => string): Filter {
+  return {
+    id,
+    before: (next, pass) => (word, position, start, end) => {
+      next(pass.isKeyword ? word : change(word), position, start, end);
+    },
+  };
 }
 
 function mapping(id: string, change: (word: string) => string): Filter {
@@ -88,7 +146,7 @@ function mapping(id: string, change: (word: string) => string): Filter {
   };
 }
 
-function normalizing(id: string, normalize: (word: string) => string): Filter {
+export function normalizing(id: string, normalize: (word: string) => string): Filter {
   return { ...mapping(id, normalize), normalize };
 }
 
@@ -113,7 +171,7 @@ function trimmed(word: string): string {
   return word.slice(start, end);
 }
 
-function gramFilter(type: string, definition: Definition): Filter {
+function gramFilter(definition: Definition, type: string): Filter {
   const sizes = gramSizesOf(type, definition);
   const preserves = definition.flag("preserve_original");
   // Many mappings repeat this option of the tokenizer here, where OpenSearch ignores it.

@@ -1,7 +1,7 @@
 /** N-grams: the parts of a word that have a given number of code points. */
 import { unitsOf } from "./code-points.js";
 import type { Definition } from "./definition.js";
-import { gramsPerTextMax, gramUnitsPerTextMax } from "./limits.js";
+import { OutputLimit } from "./output-limit.js";
 
 export interface GramSizes {
   readonly min: number;
@@ -19,8 +19,7 @@ export function gramSizesOf(type: string, definition: Definition): GramSizes {
 /** Splits the words of one text, within the limits for a text. */
 export class Grams {
   readonly #sizes: GramSizes;
-  #count = 0;
-  #units = 0;
+  readonly #limit = new OutputLimit();
 
   constructor(sizes: GramSizes) {
     this.#sizes = sizes;
@@ -35,9 +34,7 @@ export class Grams {
         end += unitsOf(word.codePointAt(end) ?? 0);
         size += 1;
         if (size < min) continue;
-        this.#count += 1;
-        this.#units += end - start;
-        if (this.#count > gramsPerTextMax || this.#units > gramUnitsPerTextMax) return;
+        if (!this.#limit.admits(end - start)) return;
         onGram(word.slice(start, end), start);
       }
       if (isEdge || size < min) return;

@@ -1,6 +1,8 @@
 /** Finds the longest word at each position, like the `standard` tokenizer of OpenSearch. */
+import { Addresses } from "./addresses.js";
 import { unitsOf } from "./code-points.js";
 import type { OnWord, Tokenizer } from "./components.js";
+import { addressLengthMax } from "./limits.js";
 import { type WordAutomaton, wordAutomaton } from "./word-automaton.js";
 
 /** Failed attempts up to this length are fast enough to be repeated at the next character. */
@@ -13,6 +15,40 @@ export function standardTokenizer(lengthMax: number): Tokenizer {
     id: `standard ${lengthMax}`,
     split: (text, onWord) => split(automaton, lengthMax, text, onWord),
   };
+}
+
+/** The tokenizer `uax_url_email`. A URL or an email address wins if it is longer than the word. */
+export function addressTokenizer(lengthMax: number): Tokenizer {
+  const automaton = wordAutomaton();
+  return {
+    id: `uax_url_email ${lengthMax}`,
+    split: (text, onWord) => splitWithAddresses(automaton, lengthMax, text, onWord),
+  };
+}
+
+/** Separate from `split`, whose speed matters for almost every index. */
+function splitWithAddresses(
+  automaton: WordAutomaton,
+  lengthMax: number,
+  text: string,
+  onWord: OnWord,
+): number {
+  const addresses = new Addresses(text, Math.min(lengthMax, addressLengthMax));
+  const failsUntil = new Map<number, number>();
+  let position = 0;
+  for (let start = 0; start < text.length;) {
+    const code = codePointAt(text, start);
+    const first = automaton.transitions[automaton.start + (automaton.classes[code] ?? 0)] ?? 0;
+    let end = start;
+    if (first !== 0 && start >= (failsUntil.get(first) ?? 0)) {
+      end = longestEnd(automaton, text, start, Math.min(text.length, start + lengthMax));
+      if (end === start) failsUntil.set(first, nextAttempt(automaton, text, start, lengthMax));
+    }
+    end = addresses.wordEnd(start, end);
+    if (end > start) onWord(text.slice(start, end), position++, start, end);
+    start = Math.max(end, start + unitsOf(code));
+  }
+  return position;
 }
 
 function split(automaton: WordAutomaton, lengthMax: number, text: string, onWord: OnWord): number {

@@ -8,6 +8,8 @@ import { porterStem } from "./porter-stemmer.js";
 export interface Stemmer {
   readonly id: string;
   readonly stem: (word: string) => string;
+  /** True if it also changes words that a filter has marked as keywords. */
+  readonly changesKeywords?: true;
 }
 
 /**
@@ -43,22 +45,38 @@ export const porterStemmer: Stemmer = cached("porter", porterStem);
 
 export const possessiveStemmer: Stemmer = {
   id: "possessive",
+  changesKeywords: true,
   stem: (word) => (/['\u2019\uff07][sS]$/.test(word) ? word.slice(0, -2) : word),
 };
 
+function libraryStemmers(names: readonly string[]): ReadonlyMap<string, Stemmer> {
+  return new Map(
+    names.map((language) => {
+      const library = lazy(() => newStemmer(language));
+      return [
+        language,
+        cached(`snowball ${language}`, (word) => snowballStem(language, library(), word)),
+      ];
+    }),
+  );
+}
+
 /** Stemmers of the `snowball` filter, by language in lower case. */
-export const snowballStemmers: ReadonlyMap<string, Stemmer> = new Map(
-  languages.map((language) => {
-    const library = lazy(() => newStemmer(language));
-    return [
-      language,
-      cached(`snowball ${language}`, (word) => snowballStem(language, library(), word)),
-    ];
-  }),
-);
+export const snowballStemmers: ReadonlyMap<string, Stemmer> = libraryStemmers(languages);
+
+/** Only analyzers use these stemmers. The filters of OpenSearch have other rules for them. */
+const analyzerStemmers = libraryStemmers(["arabic", "czech"]);
+
+/** Returns the stemmer for the analyzer of a language other than English. */
+export function languageStemmerOf(language: string): Stemmer | undefined {
+  if (["english", "porter", "tamil"].includes(language)) return undefined;
+  return snowballStemmers.get(language) ?? analyzerStemmers.get(language);
+}
 
 /** Adds two corrections of later Snowball releases. */
 function snowballStem(language: string, library: Pick<Stemmer, "stem">, word: string): string {
+  // This stemmer also removes punctuation, so that 1.5 would equal 15.
+  if (language === "arabic" && !/[\u0621-\u064a]/.test(word)) return word;
   const stem = library.stem(language === "russian" ? word.replaceAll("ё", "е") : word);
   if (language !== "danish" && language !== "finnish") return stem;
   // The library shortens each doubled character like a consonant, so that 100 would equal 10.

@@ -2,34 +2,44 @@
 import { ownValue } from "../../../common/base/own-value.js";
 import { categories, category, lowerCase, unitsOf, wellFormed } from "./code-points.js";
 import type { Split, Tokenizer } from "./components.js";
-import type { Definition } from "./definition.js";
+import { type Definition, unescaped } from "./definition.js";
 import { Grams, gramSizesOf } from "./grams.js";
 import { wordLengthDefault, wordLengthMax } from "./limits.js";
-import { standardTokenizer } from "./standard-tokenizer.js";
+import { pathTokenizer } from "./path-tokenizer.js";
+import { javaPatternTokenizer, simplePatternTokenizer } from "./pattern-tokenizers.js";
+import { addressTokenizer, standardTokenizer } from "./standard-tokenizer.js";
+
+const builders: Readonly<Record<string, (definition: Definition, type: string) => Tokenizer>> = {
+  char_group: charGroupTokenizer,
+  edge_ngram: gramTokenizer,
+  keyword(definition) {
+    // This option does not affect the words.
+    definition.text("buffer_size");
+    return keywordTokenizer;
+  },
+  letter: letterTokenizer,
+  lowercase: lowerCaseTokenizer,
+  ngram: gramTokenizer,
+  path_hierarchy: pathTokenizer,
+  PathHierarchy: pathTokenizer,
+  pattern: (definition) =>
+    javaPatternTokenizer(definition, definition.choice("group", "-1", "0") === "0"),
+  simple_pattern: simplePatternTokenizer,
+  simple_pattern_split: simplePatternTokenizer,
+  standard: (definition) => standardTokenizer(lengthMaxOf(definition)),
+  uax_url_email: (definition) => addressTokenizer(lengthMaxOf(definition)),
+  whitespace: (definition) => whitespaceTokenizer(lengthMaxOf(definition)),
+};
 
 /** @throws UnsupportedError */
 export function tokenizerOf(type: string, definition: Definition): Tokenizer {
-  const lengthMax = (): number =>
-    definition.integer("max_token_length", wordLengthDefault, 1, wordLengthMax);
-  switch (type) {
-    case "standard":
-      return standardTokenizer(lengthMax());
-    case "whitespace":
-      return whitespaceTokenizer(lengthMax());
-    case "letter":
-      return letterTokenizer();
-    case "lowercase":
-      return lowerCaseTokenizer();
-    case "keyword":
-      // This option does not affect the words.
-      definition.text("buffer_size");
-      return keywordTokenizer;
-    case "ngram":
-    case "edge_ngram":
-      return gramTokenizer(type, definition);
-    default:
-      throw definition.unsupportedValue("type", type);
-  }
+  const build = ownValue(builders, type);
+  if (build === undefined) throw definition.unsupportedValue("type", type);
+  return build(definition, type);
+}
+
+function lengthMaxOf(definition: Definition): number {
+  return definition.integer("max_token_length", wordLengthDefault, 1, wordLengthMax);
 }
 
 const keywordTokenizer: Tokenizer = {
@@ -60,7 +70,26 @@ function lowerCaseTokenizer(): Tokenizer {
   return { id: "lowercase", split: (text, onWord) => split(lowerCase(text), onWord) };
 }
 
-function gramTokenizer(type: string, definition: Definition): Tokenizer {
+function charGroupTokenizer(definition: Definition): Tokenizer {
+  const lengthMax = lengthMaxOf(definition);
+  const separators = new Set<number>();
+  let mask = 0;
+  for (const name of definition.list("tokenize_on_chars") ?? []) {
+    const bit = ownValue<number>(category, name);
+    const character = name.length === 1 ? name : unescaped(name);
+    if (bit !== undefined) mask |= bit;
+    else if (character?.length === 1) separators.add(character.charCodeAt(0));
+    else throw definition.unsupportedValue("tokenize_on_chars", name);
+  }
+  const table = categories();
+  return {
+    id: ["char_group", lengthMax, mask, ...separators].join(" "),
+    dependsOnCase: true,
+    split: runsOf((code) => ((table[code] ?? 0) & mask) === 0 && !separators.has(code), lengthMax),
+  };
+}
+
+function gramTokenizer(definition: Definition, type: string): Tokenizer {
   const sizes = gramSizesOf(type, definition);
   const names = (definition.list("token_chars") ?? []).map((name) => lowerCase(name.trim()));
   const customText = definition.text("custom_token_chars");
@@ -81,6 +110,7 @@ function gramTokenizer(type: string, definition: Definition): Tokenizer {
   return {
     id: [type, sizes.min, sizes.max, names.length === 0 ? "all" : mask, ...custom].join(" "),
     makesGrams: true,
+    dependsOnCase: true,
     split(text, onWord) {
       const grams = new Grams(sizes);
       let position = 0;

@@ -3,10 +3,16 @@ import { createHash } from "node:crypto";
 import { createRandom } from "../../../../src/common/base/random.js";
 import { type Analyzer, Analyzers } from "../../../../src/node/search/words/analyzers.js";
 import { snowballStemmers, stemmerOf } from "../../../../src/node/search/words/stemmers.js";
+import {
+  addressPieces,
+  type Definitions,
+  laterAnalysis,
+  laterAnalyzerNames,
+  markupPieces,
+  type Options,
+} from "./later-cases.js";
 
 export type Word = readonly [word: string, position: number, start: number, end: number];
-type Options = Readonly<Record<string, string | number | boolean | readonly string[]>>;
-type Definitions = Readonly<Record<string, Options>>;
 
 /** Each line has the name of an analyzer, and a digest of its words in each recorded text. */
 export const recordingUrl: URL = new URL("digests.txt", import.meta.url);
@@ -70,11 +76,17 @@ const analyzer: Definitions = {
   own_snowball: { type: "snowball", language: "Spanish" },
 };
 
-export const analysis: Readonly<Record<string, Definitions>> = { analyzer, tokenizer, filter };
-export const analyzerNames: readonly string[] = [
+export const analysis: Readonly<Record<string, Definitions>> = {
+  analyzer: { ...analyzer, ...laterAnalysis.analyzer },
+  char_filter: laterAnalysis.char_filter,
+  tokenizer: { ...tokenizer, ...laterAnalysis.tokenizer },
+  filter: { ...filter, ...laterAnalysis.filter },
+};
+export const firstAnalyzerNames: readonly string[] = [
   ..."standard simple whitespace keyword stop english snowball".split(" "),
   ...Object.keys(analyzer),
 ];
+export const analyzerNames: readonly string[] = [...firstAnalyzerNames, ...laterAnalyzerNames];
 
 /** Encodes a value as the masters do. */
 function settingOf(value: Options[string]): string {
@@ -82,14 +94,18 @@ function settingOf(value: Options[string]): string {
   return value.some((item) => item.includes(",")) ? JSON.stringify(value) : `${value.join(",")},`;
 }
 
-const settings = Object.entries(analysis).flatMap(([kind, definitions]) =>
-  Object.entries(definitions).flatMap(([name, options]) =>
-    Object.entries(options).map(
-      ([key, value]) => [`index.analysis.${kind}.${name}.${key}`, settingOf(value)] as const,
+export function settingsOf(given: typeof analysis): Record<string, string> {
+  const settings = Object.entries(given).flatMap(([kind, definitions]) =>
+    Object.entries(definitions).flatMap(([name, options]) =>
+      Object.entries(options).map(
+        ([key, value]) => [`index.analysis.${kind}.${name}.${key}`, settingOf(value)] as const,
+      ),
     ),
-  ),
-);
-const analyzers = new Analyzers(Object.fromEntries(settings));
+  );
+  return Object.fromEntries(settings);
+}
+
+const analyzers = new Analyzers(settingsOf(analysis));
 
 export function analyzerOf(name: string): Analyzer {
   const found = analyzers.analyzer(name);
@@ -134,6 +150,14 @@ export function randomEndings(seed: number): string {
   return randomRuns(syllables, 5, seed);
 }
 
+export function randomMarkup(seed: number): string {
+  return randomRuns(markupPieces, 5, seed);
+}
+
+export function randomAddresses(seed: number): string {
+  return randomRuns(addressPieces, 6, seed);
+}
+
 export function logLines(seed: number): string {
   const random = createRandom(seed);
   const lines = String.raw`10.%.%.% - - [15/Jan/2024:10:%:% +0000] "GET /v%/a_b.html?q=@&n=%,% HTTP/1.1"
@@ -147,7 +171,7 @@ export function logLines(seed: number): string {
     );
 }
 
-export const recordedTexts: readonly string[] = [
+const commonTexts: readonly string[] = [
   "",
   " The dog's owners were running to THE stations, generously paying 1,000.50 for JOE’S ponies\t",
   `Die größeren Häuser. Les élèves naïfs chantaient. Los niños cantaban canciones. Le ragazze parlavano.
@@ -162,3 +186,8 @@ export const recordedTexts: readonly string[] = [
   randomCharacters(0),
   randomEndings(0),
 ];
+const laterTexts = [...commonTexts, randomMarkup(0), randomAddresses(0)];
+
+export function recordedTextsOf(name: string): readonly string[] {
+  return laterAnalyzerNames.includes(name) ? laterTexts : commonTexts;
+}

@@ -10,14 +10,19 @@ import {
   analysis,
   analyzerNames,
   digestOf,
+  firstAnalyzerNames,
   logLines,
+  randomAddresses,
   randomCharacters,
   randomEndings,
-  recordedTexts,
+  randomMarkup,
+  recordedTextsOf,
   recordingUrl,
   type Word,
   wordsOf,
 } from "./cases.js";
+import { differingLanguages, equalLanguages, laterAnalysis } from "./later-cases.js";
+import { programs } from "./programs.js";
 
 interface Token {
   readonly token: string;
@@ -43,8 +48,11 @@ async function call(method: string, path: string, body?: object): Promise<unknow
 
 const totals = new Map<string, { words: number; differences: number }>();
 
-/** These stemmers have known differences, so the recording pins their own output. */
-const olderStemmers = /french|finnish/;
+/**
+ * These analyzers have known differences, so the recording pins their own output. In OpenSearch,
+ * `truncate` can leave half a surrogate pair, and `irish` keeps the case of such pairs.
+ */
+const differing = new RegExp(`french|finnish|truncate|^irish|^(${differingLanguages.join("|")})$`);
 
 /** Returns the words to record. */
 async function compare(topic: string, analyzer: string, text: string): Promise<readonly Word[]> {
@@ -61,11 +69,11 @@ async function compare(topic: string, analyzer: string, text: string): Promise<r
   for (const at of wrong.slice(0, 3)) {
     const source = text.slice(longer[at]?.[2], longer[at]?.[3]).slice(0, 40);
     process.stdout.write(`${JSON.stringify([analyzer, source, actual[at], expected[at]])}\n`);
-    if (!olderStemmers.test(analyzer)) process.exitCode = 1;
+    if (!differing.test(analyzer)) process.exitCode = 1;
   }
   const { words, differences } = totals.get(topic) ?? { words: 0, differences: 0 };
   totals.set(topic, { words: words + expected.length, differences: differences + wrong.length });
-  return olderStemmers.test(analyzer) ? actual : expected;
+  return differing.test(analyzer) ? actual : expected;
 }
 
 /** Reads the translated messages in the gettext catalogues of a locale. */
@@ -94,9 +102,45 @@ async function compareRealText(): Promise<void> {
           .match(/[\p{L}\p{M}']+/gu),
       ),
     ].join(" ");
-    for (const name of analyzerNames.filter((one) => one.endsWith(language))) {
+    for (const name of firstAnalyzerNames.filter((one) => one.endsWith(language))) {
       await compare(`stems in ${language}`, name, text);
     }
+  }
+}
+
+async function compareLaterParts(): Promise<void> {
+  const texts = ["de", "fr", "ja"].map((locale) =>
+    translations(locale).slice(0, 20_000).toWellFormed(),
+  );
+  for (let seed = 1; seed <= 3; seed++)
+    texts.push(randomMarkup(seed), randomAddresses(seed), logLines(seed));
+  for (const name of Object.keys(laterAnalysis.analyzer)) {
+    for (const text of texts) await compare(name, name, text);
+  }
+  for (const [name = "", locale = ""] of stemmerLocales.map((pair) => pair.split(":"))) {
+    if (![...equalLanguages, ...differingLanguages].includes(name)) continue;
+    await compare(`analyzer ${name}`, name, translations(locale).slice(0, 30_000).toWellFormed());
+  }
+}
+
+async function checkPrograms(): Promise<void> {
+  for (const [name, { field, texts, searches, ...program }] of Object.entries(programs)) {
+    const settings = { analysis: program.analysis, number_of_replicas: 0, max_shingle_diff: 4 };
+    await call("PUT", "", { settings, mappings: { properties: { text: field } } });
+    for (const [at, text] of texts.entries()) await call("PUT", `/_doc/${at}?refresh`, { text });
+    for (const [query, expected] of searches) {
+      const { hits } = (await call("POST", "/_search", { query })) as {
+        hits: { hits: { _id: string }[] };
+      };
+      const found = hits.hits
+        .map((hit) => hit._id)
+        .sort()
+        .join(" ");
+      if (found === expected) continue;
+      process.stdout.write(`${JSON.stringify([name, query, expected, found])}\n`);
+      process.exitCode = 1;
+    }
+    await call("DELETE", "");
   }
 }
 
@@ -121,6 +165,7 @@ async function compareCodePoints(): Promise<void> {
   }
 }
 
+await checkPrograms();
 await call("PUT", "", {
   settings: { analysis, number_of_replicas: 0, "analyze.max_token_count": 1e6 },
 });
@@ -128,10 +173,12 @@ try {
   let recording = "";
   for (const name of analyzerNames) {
     const digests: string[] = [];
-    for (const text of recordedTexts) digests.push(digestOf(await compare("recorded", name, text)));
+    for (const text of recordedTextsOf(name))
+      digests.push(digestOf(await compare("recorded", name, text)));
     recording += `${name} ${digests.join(" ")}\n`;
   }
   writeFileSync(recordingUrl, recording);
+  await compareLaterParts();
   for (let seed = 1; seed <= 100; seed++) {
     await compare("log lines", "standard", logLines(seed));
     await compare("random characters", "standard", randomCharacters(seed));

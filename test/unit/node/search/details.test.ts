@@ -15,12 +15,17 @@ const properties = {
   text: { type: "text", copy_to: "all" },
   all: { type: "text" },
   grams: { type: "text", analyzer: "grams" },
+  page: { type: "text", analyzer: "html" },
   code: { type: "long", meta: { guessed: "mixed" } },
   kind: { type: "constant_keyword", value: "bird" },
   time: { type: "date" },
   parts: { type: "nested" },
 };
-const settings = { "index.analysis.analyzer.grams.tokenizer": "ngram" };
+const settings = {
+  "index.analysis.analyzer.grams.tokenizer": "ngram",
+  "index.analysis.analyzer.html.tokenizer": "standard",
+  "index.analysis.analyzer.html.char_filter": "html_strip,",
+};
 const mapping = new Mapping({ ...emptyRules, mapping: { properties }, settings });
 
 function detailsOf(
@@ -125,4 +130,31 @@ it("_analyze limits the total length of n-grams", () => {
   const tokenizer = { type: "edge_ngram", max_gram: 9000 };
   const steps = analysisOf({ text: "a".repeat(9000), tokenizer }, mapping);
   expect(() => runToEnd(steps)).toThrow("use a shorter [text]");
+});
+
+it("_analyze explains character filters, and gives offsets in the original text", () => {
+  const charFilters = ["html_strip", { type: "mapping", mappings: ["& => and"] }];
+  const request = { text: "<p>a &amp; b", char_filter: charFilters, tokenizer: "standard" };
+  expect(runToEnd(analysisOf({ ...request, explain: true }, mapping))).toMatchObject({
+    detail: {
+      charfilters: [
+        { name: "html_strip", filtered_text: ["\na & b"] },
+        { name: "__anonymous__mapping", filtered_text: ["\na and b"] },
+      ],
+      tokenizer: {
+        tokens: [
+          { start_offset: 3 },
+          { token: "and", start_offset: 5, end_offset: 10 },
+          { start_offset: 11 },
+        ],
+      },
+    },
+  });
+});
+
+it("highlights the original text of a field with a character filter", () => {
+  const request = highlighting({ match_phrase: { page: "café noir" } });
+  expect(detailsOf(request, { page: "<p>un caf&eacute; noir</p>" })["highlight"]).toEqual({
+    page: ["<p>un [caf&eacute;] [noir]</p>"],
+  });
 });

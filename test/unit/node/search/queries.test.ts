@@ -33,8 +33,8 @@ it("a query string finds values that do not fit their guessed field", () => {
 });
 
 it("a search in all fields fails if one has an unsupported analyzer", () => {
-  const shard = withValues(openShard(declaring({ type: "text", analyzer: "french" })), ["roux"]);
-  expect(shard.find(queryString("roux"))).toContain("the analyzer [french]");
+  const shard = withValues(openShard(declaring({ type: "text", analyzer: "thai" })), ["roux"]);
+  expect(shard.find(queryString("roux"))).toContain("the analyzer [thai]");
   expect(shard.find(queryString("*"))).toBe("0");
 });
 

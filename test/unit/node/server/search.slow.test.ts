@@ -94,7 +94,7 @@ describe.each([1, 2])("a search in format %i", (format) => {
   const properties = {
     tag: { type: "keyword" },
     place: { type: "geo_point" },
-    french: { type: "text", analyzer: "french" },
+    thai: { type: "text", analyzer: "thai" },
     part: { type: "text", copy_to: "all" },
     day: { type: "date" },
   };
@@ -120,7 +120,7 @@ describe.each([1, 2])("a search in format %i", (format) => {
     const cases: [unknown, string][] = [
       [{ span_term: { tag: "a" } }, "query [span_term] is not supported"],
       [{ term: { place: "a" } }, "the type [geo_point]"],
-      [{ match: { french: "a" } }, format === 1 ? "a custom [analyzer]" : "the analyzer [french]"],
+      [{ match: { thai: "a" } }, format === 1 ? "a custom [analyzer]" : "the analyzer [thai]"],
       [nested(21), "more than 20 levels"],
       [{ bool: { should: wide(format === 1 ? 501 : 1024) } }, "too_many_clauses"],
       [{ match: { other: "a ".repeat(1025) } }, "too_many_clauses"],

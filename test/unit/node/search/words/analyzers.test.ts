@@ -12,7 +12,7 @@ import {
 
 /** @param settings Pairs such as `analyzer.x.type=stop`, separated by spaces. */
 function analyzersOf(settings: string): Analyzers {
-  const pairs = settings.split(" ").map((pair) => pair.split("="));
+  const pairs = settings.split(" ").map((pair) => pair.split(/=(?!>)/));
   return new Analyzers(
     Object.fromEntries(pairs.map(([key = "", value = ""]) => [`index.analysis.${key}`, value])),
   );
@@ -20,6 +20,8 @@ function analyzersOf(settings: string): Analyzers {
 
 const custom = "analyzer.x.tokenizer=standard";
 const withFilter = `${custom} analyzer.x.filter=f, filter.f.type`;
+const withTokenizer = "analyzer.x.tokenizer=t tokenizer.t.type";
+const withMapping = `${custom} analyzer.x.char_filter=c, char_filter.c.type=mapping char_filter.c.mappings`;
 
 describe("an analyzer", () => {
   it("keeps addresses and flags whole, and separates scripts", () => {
@@ -57,14 +59,26 @@ describe("an analyzer", () => {
   });
 
   it.each([
-    ["the option [type: french]", "analyzer.x.type=french"],
+    ["the option [type: thai]", "analyzer.x.type=thai"],
     ["the missing tokenizer", "analyzer.x.type=custom"],
-    ["the tokenizer [pattern]", "analyzer.x.tokenizer=pattern"],
-    ["the char_filter [html_strip]", `${custom} analyzer.x.char_filter=html_strip,`],
+    ["the tokenizer [classic]", "analyzer.x.tokenizer=classic"],
+    ["the char_filter [pattern_replace]", `${custom} analyzer.x.char_filter=pattern_replace,`],
+    ["the filter [kstem]", `${custom} analyzer.x.filter=kstem,`],
+    ["the filter [word_delimiter]", `${custom} analyzer.x.filter=word_delimiter,`],
+    ["the option [type: synonym] of the filter [f]", `${withFilter}=synonym`],
+    ["the option [group: 1] of the tokenizer [t]", `${withTokenizer}=pattern tokenizer.t.group=1`],
+    ["the option [flags: COMMENTS]", "analyzer.x.type=pattern analyzer.x.flags=COMMENTS"],
+    ["the anchor [^] in the pattern [^a]", "analyzer.x.type=pattern analyzer.x.pattern=^a"],
+    ["the option [mappings_path] of the char_filter [c]", `${withMapping}_path=a`],
+    ["the invalid rule [a] of the char_filter [c]", `${withMapping}=a,`],
+    [
+      "replacements over 128 times as long in the char_filter [c]",
+      `${withMapping}=a=>${"b".repeat(129)},`,
+    ],
     ["the filter [constructor]", `${custom} analyzer.x.filter=constructor,`],
     ["the second n-gram step", `${custom} analyzer.x.filter=ngram,edge_ngram,`],
     ["the filters after the first 16", `${custom} analyzer.x.filter=${"trim,".repeat(17)}`],
-    ["the option [stopwords: _german_]", "analyzer.x.type=snowball analyzer.x.language=German"],
+    ["the option [stopwords: _thai_]", "analyzer.x.type=stop analyzer.x.stopwords=_thai_"],
     ["the option [stopwords_path]", "analyzer.x.type=stop analyzer.x.stopwords_path=a"],
     ["the option [language] of the filter [f]", `${withFilter}=lowercase filter.f.language=greek`],
     [
@@ -100,6 +114,33 @@ describe("a long text", () => {
     expect(totalsOf(settings, `${"_".repeat(500_000)}a`)).toEqual({ count: 1, units: 200_000 });
   });
 
+  it.each([
+    ["analyzer.x.tokenizer=path_hierarchy", "/a"],
+    [`${custom} analyzer.x.filter=${"shingle,".repeat(6)}`, "abcdefgh "],
+    [`${custom} analyzer.x.filter=${"keyword_repeat,".repeat(8)}`, "a "],
+    [`${withMapping}=a=>${"b".repeat(128)},`, "aaaaaaaa"],
+  ])("gives limited output with %s", (settings, run) => {
+    const { count, units } = totalsOf(settings, run.repeat(30_000));
+    expect(count).toBeLessThanOrEqual(gramsPerTextMax);
+    expect(units).toBeLessThanOrEqual(gramUnitsPerTextMax);
+  });
+
+  it.each(['<a x="<a " x="', "<!", "<?", "<a ", "<script><!--", "&#1"])(
+    "of %s is stripped in linear time",
+    (run) => {
+      const settings = "analyzer.x.tokenizer=keyword analyzer.x.char_filter=html_strip,";
+      expect(totalsOf(settings, run.repeat(100_000)).count).toBe(1);
+    },
+  );
+
+  it.each(["a-", "_", "+", "http://", '"a".'])(
+    "of %s is searched for addresses in linear time",
+    (run) => {
+      const settings = `${withTokenizer}=uax_url_email tokenizer.t.max_token_length=1000000`;
+      expect(totalsOf(settings, `${run.repeat(50_000)}@ a`).count).toBeGreaterThan(0);
+    },
+  );
+
   it("gives a limited number and total length of n-grams", () => {
     const settings = "analyzer.x.tokenizer=t tokenizer.t.type=ngram";
     const text = "a".repeat(1_000_000);
@@ -121,6 +162,18 @@ describe("a normalizer", () => {
   ])("%s applies its filters to the whole text", (name, expected) => {
     const normalizer = analyzers.normalizer(name);
     expect("normalize" in normalizer && normalizer.normalize(" É İΣ\ud800")).toBe(expected);
+  });
+
+  it("applies a mapping, but does not strip HTML", () => {
+    const own = analyzersOf(
+      "normalizer.x.char_filter=c, normalizer.x.filter=cjk_width,elision, char_filter.c.type=mapping " +
+        "char_filter.c.mappings=-=>, normalizer.y.char_filter=html_strip,",
+    );
+    const normalizer = own.normalizer("x");
+    expect("normalize" in normalizer && normalizer.normalize("l'Ａ-1")).toBe("A1");
+    expect(own.normalizer("y")).toEqual({
+      problem: "the char_filter [html_strip] of the normalizer [y]",
+    });
   });
 
   it("is unsupported if it is unknown or could remove the text", () => {

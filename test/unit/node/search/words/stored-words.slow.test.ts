@@ -8,10 +8,12 @@ import {
   analyzerNames,
   analyzerOf,
   digestOf,
-  recordedTexts,
+  firstAnalyzerNames,
+  recordedTextsOf,
   recordingUrl,
   wordsOf,
 } from "../../../../compatibility/opensearch/words/cases.js";
+import { laterAnalyzerNames } from "../../../../compatibility/opensearch/words/later-cases.js";
 
 const root = new URL("../../../../../", import.meta.url);
 const read = (path: string | URL): string => readFileSync(new URL(path, root), "utf8");
@@ -26,7 +28,9 @@ const twoPlanes = Array.from({ length: 0x20000 }, (_, code) => String.fromCodePo
 
 describe("stored words", () => {
   it.each(analyzerNames)("of the analyzer %s equal the recording", (name) => {
-    expect(recordedTexts.map((text) => digestOf(wordsOf(name, text)))).toEqual(recorded.get(name));
+    expect(recordedTextsOf(name).map((text) => digestOf(wordsOf(name, text)))).toEqual(
+      recorded.get(name),
+    );
   });
 
   it("are equal for equal signatures", () => {
@@ -36,10 +40,12 @@ describe("stored words", () => {
   });
 
   it("keep their signatures", () => {
-    const signatures = [legacyAnalyzerName, ...analyzerNames].map(
+    const signatures = [legacyAnalyzerName, ...firstAnalyzerNames].map(
       (name) => analyzerOf(name).signature,
     );
     expect(digestOf(signatures)).toMatchInlineSnapshot(`"cc83bc24"`);
+    const later = laterAnalyzerNames.map((name) => analyzerOf(name).signature);
+    expect(digestOf(later)).toMatchInlineSnapshot(`"b67c4612"`);
   });
 
   it("keep the class, the lower case and the ASCII form of each character", () => {
@@ -53,6 +59,13 @@ describe("stored words", () => {
     expect(
       digestOf(read("node_modules/snowball-stemmers/snowball-stemmers.js")),
     ).toMatchInlineSnapshot(`"b0bc07f2"`);
+  });
+
+  it("come from unchanged lists of top-level domains and HTML entities", () => {
+    const paths = ["tlds/index.json", "character-entities-html4/index.js"];
+    expect(digestOf(paths.map((path) => read(`node_modules/${path}`)))).toMatchInlineSnapshot(
+      `"9e8af0c4"`,
+    );
   });
 
   it("come from the current output of npm run gen:words", () => {
