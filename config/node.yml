@@ -30,6 +30,10 @@
 # Port for clients, metrics and health checks; 0 selects a free port.
 #http_port: 9200
 
+# Address in _nodes, for clients that discover the nodes. Default: http_bind_addr, or the host for
+# other nodes if that is a wildcard, with http_port.
+#http_advertise_addr: search-1.example.org:9200
+
 # Origins of web pages that can use the HTTP API. An origin has the form https://tools.example.org.
 #http_cors_origins: []
 

@@ -193,7 +193,7 @@ describe("a search", () => {
 
 describe("an unsupported OpenSearch feature", () => {
   const requests: readonly (readonly [string, string, object | undefined, number, string])[] = [
-    ["a suggester", "POST /_search", { suggest: {} }, 400, "[suggest] is not supported"],
+    ["a suggester", "POST /_search", { suggest: { a: {} } }, 400, "[suggest] is not supported"],
     ["a pipeline", "PUT /a/_doc/1?pipeline=p", {}, 400, "[pipeline] is not supported"],
     ["custom routing", "PUT /a/_doc/1?routing=r", {}, 400, "[routing] is not supported"],
     ["a scripted update", "POST /a/_update/1", { script: "" }, 400, "[script] is not supported"],
@@ -220,7 +220,6 @@ describe("an unsupported OpenSearch feature", () => {
   const indices: Readonly<Record<string, object>> = {
     "_routing.required": { mappings: { _routing: { required: true } } },
     "_source.enabled": { mappings: { _source: { enabled: false } } },
-    "_source.excludes": { mappings: { _source: { excludes: ["secret"] } } },
     "index.default_pipeline": { settings: { default_pipeline: "p" } },
   };
 

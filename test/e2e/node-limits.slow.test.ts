@@ -26,12 +26,7 @@ describe("an unsupported or oversized request", () => {
     ["preference=_shards:0", "_shards:0", "GET /a/_search?preference=_shards:0", undefined],
     ["preference=_only_local", "_only_local", "GET /a/_doc/1?preference=_only_local", undefined],
     ["an unknown sort order", "[asc] or [desc]", "GET /a/_search?sort=n:down", undefined],
-    [
-      "search_type=dfs_query_then_fetch",
-      "[search_type]",
-      "GET /a/_search?search_type=dfs_query_then_fetch",
-      undefined,
-    ],
+    ["search_type=scan", "[search_type]", "GET /a/_search?search_type=scan", undefined],
     [
       "a search pipeline (unsupported) that comes from the index settings",
       "[index.search.default_pipeline]",

@@ -21,6 +21,7 @@ afterAll(() => cluster.close());
 const names = {
   listed: "a fixed list of unusual requests",
   details: "requests for fields, highlights and upserts",
+  programs: "requests for external versions, filtered sources and options of searches",
   snapshots: "requests for repositories, snapshots and restores",
   streams: "requests for data streams",
 };

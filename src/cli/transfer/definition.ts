@@ -39,6 +39,11 @@ export async function readIndex(client: RestClient, givenName: string): Promise<
   );
 }
 
+export function hasSourceFilter({ mappings: { _source: source } }: Definition): boolean {
+  if (!isJsonObject(source)) return false;
+  return [source["includes"] ?? [], source["excludes"] ?? []].flat().length > 0;
+}
+
 /** These describe the history or the state of one index. */
 const internalSettings =
   /^index\.(uuid|creation_date|provided_name|version|history|resize|shrink|blocks|routing\.allocation\.initial_recovery)(\.|$)/;

@@ -4,7 +4,7 @@
  * load all IDs into its heap for that, so there each shard is sorted by sequence number.
  */
 import { type RunContext, warn } from "../context.js";
-import type { ExistingIndex } from "./definition.js";
+import { type ExistingIndex, hasSourceFilter } from "./definition.js";
 import { type Hit, parseHits } from "./hits.js";
 import { batchBytes, batchDocumentsCountMax, firstPageDocumentsCount } from "./limits.js";
 import { closePointInTime, keepAlive, openPointInTime } from "./point-in-time.js";
@@ -37,12 +37,14 @@ export class PageReader {
   readonly #sizeMax: number;
   #size: number;
   #cursor: Cursor;
+  #liftsFilter: boolean;
 
   constructor(client: RestClient, index: ExistingIndex, cursor: Cursor, context: RunContext) {
     this.#client = client;
     this.#index = index;
     this.#cursor = cursor;
     this.#context = context;
+    this.#liftsFilter = hasSourceFilter(index);
     const window = Number(index.settings["index.max_result_window"] ?? Infinity);
     this.#sizeMax = Math.min(window, batchDocumentsCountMax);
     this.#size = Math.min(window, firstPageDocumentsCount);
@@ -75,7 +77,10 @@ export class PageReader {
       if (!(thrown instanceof ResponseError)) throw thrown;
       const isLost = [403, 404].includes(thrown.status) && this.#cursor.pointInTime !== undefined;
       const mayBeTooLarge = [400, 413, 429].includes(thrown.status) && this.#size > 1;
-      if (isLost) {
+      // A node of release 0.7 lacks the parameter, and filters nothing.
+      if (this.#liftsFilter && thrown.message.includes("parameter: [unfiltered_source]")) {
+        this.#liftsFilter = false;
+      } else if (isLost) {
         warn(["the point in time has ended, so the rest can include later writes"], this.#context);
         this.#cursor = { ...this.#cursor, pointInTime: undefined };
       } else if (mayBeTooLarge) this.#size = Math.ceil(this.#size / 4);
@@ -88,7 +93,8 @@ export class PageReader {
     const { shard, pointInTime, after } = this.#cursor;
     const path = pointInTime === undefined ? pathOf(this.#index.name) : "";
     const preference = shard === undefined ? "" : `&preference=_shards:${shard}`;
-    const route = `POST ${path}/_search?allow_partial_search_results=false${preference}`;
+    const whole = shard === undefined && this.#liftsFilter ? "&unfiltered_source" : "";
+    const route = `POST ${path}/_search?allow_partial_search_results=false${preference}${whole}`;
     const text = await this.#client.send(route, {
       size: this.#size,
       sort: [shard === undefined ? "_id" : "_seq_no"],

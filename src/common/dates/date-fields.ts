@@ -1,5 +1,6 @@
 /** Collects the numbers in the text of a date, and computes the time from them. */
-import { dayMs, remainder } from "./zoned-time.js";
+import type { TimeZone } from "./time-zones.js";
+import { dateMsMax, dayMs, remainder, ZonedTime } from "./zoned-time.js";
 
 /** `up` completes a missing time to the end of the day, hour, minute or second. */
 export type Rounding = "down" | "up";
@@ -34,6 +35,7 @@ const ranges = {
   second: [0, 59],
   nanos: [0, 999_999_999],
   offsetMs: [-18 * 3_600_000, 18 * 3_600_000],
+  hasRegion: [1, 1],
 } as const;
 
 const entries = Object.entries(ranges).map(([name, [min, max]], index) => {
@@ -44,12 +46,14 @@ export const field = Object.fromEntries(entries) as Record<FieldName, DateField>
 type FieldName =
   | ("year" | "yearOfEra" | "era" | "weekYear" | "quarter" | "month" | "week")
   | ("day" | "dayOfYear" | "weekday" | "halfDay" | "hour" | "clockHour" | "hourOfHalfDay")
-  | ("clockHourOfHalfDay" | "minute" | "second" | "nanos" | "offsetMs");
+  | ("clockHourOfHalfDay" | "minute" | "second" | "nanos" | "offsetMs" | "hasRegion");
 
 export class DateFields {
   readonly #values = new Int32Array(entries.length);
   /** One bit for each field with a value. Restoring it discards the values that were added since. */
   present = 0;
+  /** Counts only while `field.hasRegion` is present. */
+  region: TimeZone | undefined;
 
   get({ index }: DateField): number | undefined {
     return (this.present & (1 << index)) === 0 ? undefined : this.#values[index];
@@ -92,11 +96,17 @@ export function dateOf(
   if (hour === 24 && (!isAdjusting || seconds + nanos > 0)) return undefined;
   const day = dayOf(fields, isAdjusting);
   if (day === undefined || Number.isNaN(hour) || !matchesDay(fields, day)) return undefined;
-  return {
-    localMs: day * dayMs + (hour * 3_600 + seconds) * 1_000 + Math.floor(nanos / 1e6),
-    nanos: nanos % 1e6,
-    offsetMs: fields.get(field.offsetMs),
-  };
+  const localMs = day * dayMs + (hour * 3_600 + seconds) * 1_000 + Math.floor(nanos / 1e6);
+  return { localMs, nanos: nanos % 1e6, offsetMs: offsetIn(fields, localMs) };
+}
+
+/** With a region, the offset only selects one of two equal local times. */
+function offsetIn(fields: DateFields, localMs: number): number | undefined {
+  const givenMs = fields.get(field.offsetMs);
+  const region = fields.get(field.hasRegion) === undefined ? undefined : fields.region;
+  if (region === undefined || Math.abs(localMs) > dateMsMax - dayMs) return givenMs;
+  if (givenMs !== undefined && region(localMs - givenMs) === givenMs) return givenMs;
+  return localMs - ZonedTime.atLocal(localMs, region).epochMs;
 }
 
 /** Returns NaN if the fields contradict each other. Without AM or PM, a 12-hour time is AM. */

@@ -61,6 +61,8 @@ function fieldText({ local, offsetMs }: ZonedTime, letter: string, count: number
   }
   if (letter === "X" || letter === "x") return offsetText(offsetMs, count, letter === "X");
   if (letter === "Z" && count !== 4) return offsetText(offsetMs, count < 4 ? 2 : 5, count === 5);
+  // An offset is a valid ID of a zone.
+  if (letter === "V") return offsetText(offsetMs, 5, true);
   const value = fieldValue(letter, local);
   if (value === undefined || (count > 2 && "Mqe".includes(fieldOf(letter)))) {
     const name = nameOf(letter, local);

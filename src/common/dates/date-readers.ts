@@ -7,7 +7,7 @@ import {
   type ParsedDate,
   type Rounding,
 } from "./date-fields.js";
-import { offsetMsOf } from "./time-zones.js";
+import { offsetMsOf, regionOf } from "./time-zones.js";
 
 /** Adds values to `fields`. Returns the position after the element, or -1 if it does not match. */
 export type Reader = (text: string, at: number, fields: DateFields) => number;
@@ -121,6 +121,23 @@ export function offset(expression: RegExp): Reader {
 export const fixedZone: Reader = offset(
   /(?:UTC?|GMT)?([-+]\d\d:\d\d(?::\d\d)?)|(?:Etc\/)?(?:UTC|GMT0?)|UT|Z/y,
 );
+
+const regionName = /[A-Za-z][\w+-]{1,30}(?:\/[\w+-]{1,30}){0,2}/y;
+
+/** Reads an offset or the name of a region. */
+export const anyZone: Reader = (text, at, fields) => {
+  regionName.lastIndex = at;
+  const [whole = ""] = regionName.exec(text) ?? [];
+  if (/^(?:(?:Etc\/)?(?:UTC|GMT0?)|UT|(?:UTC?|GMT)[-+].*|)$/.test(whole))
+    return fixedZone(text, at, fields);
+  // The next element of the pattern can look like the rest of a name.
+  const name = regionOf(whole.toLowerCase()) ? whole : whole.replace(/[-+_/]?\d[^/]*$/, "");
+  const region = regionOf(name.toLowerCase());
+  if (region === undefined) return fixedZone(text, at, fields);
+  fields.add(field.hasRegion, 1);
+  fields.region = region;
+  return at + name.length;
+};
 
 export function countDigits(text: string, start: number, max: number): number {
   const end = Math.min(text.length, start + max);

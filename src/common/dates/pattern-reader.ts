@@ -3,6 +3,7 @@ import { type DateField, field } from "./date-fields.js";
 import type { PatternPart } from "./date-patterns.js";
 import { fieldOf, months, weekdays } from "./date-printing.js";
 import {
+  anyZone,
   digits,
   fixedZone,
   fraction,
@@ -121,7 +122,8 @@ function nameReader({ letter, count }: FieldPart): Reader | undefined {
   if (letter === "a") return named(field.halfDay, ["AM", "PM"]);
   if (letter === "G" && count < 4) return named(field.era, ["BC", "AD"]);
   if (letter === "O" && count === 4) return gmtOffset;
-  return letter === "V" || (letter === "z" && count < 4) ? fixedZone : undefined;
+  if (letter === "V") return anyZone;
+  return letter === "z" && count < 4 ? fixedZone : undefined;
 }
 
 const gmtOffset = offset(/GMT([-+]\d\d:\d\d(?::\d\d)?)?/y);

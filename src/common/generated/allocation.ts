@@ -144,6 +144,7 @@ import type { ShardCopy as _quidditch_master_ShardCopy, ShardCopy__Output as _qu
 import type { ShardName as _quidditch_master_ShardName, ShardName__Output as _quidditch_master_ShardName__Output } from './quidditch/master/ShardName.js';
 import type { ShardRelocation as _quidditch_master_ShardRelocation, ShardRelocation__Output as _quidditch_master_ShardRelocation__Output } from './quidditch/master/ShardRelocation.js';
 import type { ShardRouting as _quidditch_master_ShardRouting, ShardRouting__Output as _quidditch_master_ShardRouting__Output } from './quidditch/master/ShardRouting.js';
+import type { SourceFilter as _quidditch_master_SourceFilter, SourceFilter__Output as _quidditch_master_SourceFilter__Output } from './quidditch/master/SourceFilter.js';
 import type { StuckCopy as _quidditch_master_StuckCopy, StuckCopy__Output as _quidditch_master_StuckCopy__Output } from './quidditch/master/StuckCopy.js';
 import type { SwapPrimaryCommand as _quidditch_master_SwapPrimaryCommand, SwapPrimaryCommand__Output as _quidditch_master_SwapPrimaryCommand__Output } from './quidditch/master/SwapPrimaryCommand.js';
 import type { TieringSettings as _quidditch_master_TieringSettings, TieringSettings__Output as _quidditch_master_TieringSettings__Output } from './quidditch/master/TieringSettings.js';
@@ -322,6 +323,7 @@ export interface ProtoGrpcType {
       ShardName: MessageTypeDefinition<_quidditch_master_ShardName, _quidditch_master_ShardName__Output>
       ShardRelocation: MessageTypeDefinition<_quidditch_master_ShardRelocation, _quidditch_master_ShardRelocation__Output>
       ShardRouting: MessageTypeDefinition<_quidditch_master_ShardRouting, _quidditch_master_ShardRouting__Output>
+      SourceFilter: MessageTypeDefinition<_quidditch_master_SourceFilter, _quidditch_master_SourceFilter__Output>
       StuckCopy: MessageTypeDefinition<_quidditch_master_StuckCopy, _quidditch_master_StuckCopy__Output>
       SwapPrimaryCommand: MessageTypeDefinition<_quidditch_master_SwapPrimaryCommand, _quidditch_master_SwapPrimaryCommand__Output>
       TieringSettings: MessageTypeDefinition<_quidditch_master_TieringSettings, _quidditch_master_TieringSettings__Output>

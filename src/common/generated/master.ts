@@ -48,6 +48,7 @@ import type { ShardChange as _quidditch_master_ShardChange, ShardChange__Output 
 import type { ShardCopy as _quidditch_master_ShardCopy, ShardCopy__Output as _quidditch_master_ShardCopy__Output } from './quidditch/master/ShardCopy.js';
 import type { ShardRelocation as _quidditch_master_ShardRelocation, ShardRelocation__Output as _quidditch_master_ShardRelocation__Output } from './quidditch/master/ShardRelocation.js';
 import type { ShardRouting as _quidditch_master_ShardRouting, ShardRouting__Output as _quidditch_master_ShardRouting__Output } from './quidditch/master/ShardRouting.js';
+import type { SourceFilter as _quidditch_master_SourceFilter, SourceFilter__Output as _quidditch_master_SourceFilter__Output } from './quidditch/master/SourceFilter.js';
 import type { TieringSettings as _quidditch_master_TieringSettings, TieringSettings__Output as _quidditch_master_TieringSettings__Output } from './quidditch/master/TieringSettings.js';
 import type { UnregisterNodeRequest as _quidditch_master_UnregisterNodeRequest, UnregisterNodeRequest__Output as _quidditch_master_UnregisterNodeRequest__Output } from './quidditch/master/UnregisterNodeRequest.js';
 import type { UnregisterNodeResponse as _quidditch_master_UnregisterNodeResponse, UnregisterNodeResponse__Output as _quidditch_master_UnregisterNodeResponse__Output } from './quidditch/master/UnregisterNodeResponse.js';
@@ -117,6 +118,7 @@ export interface ProtoGrpcType {
       ShardCopy: MessageTypeDefinition<_quidditch_master_ShardCopy, _quidditch_master_ShardCopy__Output>
       ShardRelocation: MessageTypeDefinition<_quidditch_master_ShardRelocation, _quidditch_master_ShardRelocation__Output>
       ShardRouting: MessageTypeDefinition<_quidditch_master_ShardRouting, _quidditch_master_ShardRouting__Output>
+      SourceFilter: MessageTypeDefinition<_quidditch_master_SourceFilter, _quidditch_master_SourceFilter__Output>
       TieringSettings: MessageTypeDefinition<_quidditch_master_TieringSettings, _quidditch_master_TieringSettings__Output>
       UnregisterNodeRequest: MessageTypeDefinition<_quidditch_master_UnregisterNodeRequest, _quidditch_master_UnregisterNodeRequest__Output>
       UnregisterNodeResponse: MessageTypeDefinition<_quidditch_master_UnregisterNodeResponse, _quidditch_master_UnregisterNodeResponse__Output>

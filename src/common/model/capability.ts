@@ -12,6 +12,7 @@ export const capabilityNames = [
   "snapshots",
   "data_streams",
   "repository_format_2",
+  "http_address",
 ] as const;
 /**
  * Optional abilities of a data node. The older data node, written in Go, has none of them.
@@ -28,6 +29,7 @@ export const capabilityNames = [
  * - `snapshots`: writes shards to repositories, and restores them from there.
  * - `data_streams`: applies the rules of data streams to writes and searches.
  * - `repository_format_2`: checks the ID of a repository, and reads the manifests of format 2.
+ * - `http_address`: serves clients at the HTTP address in its registration.
  */
 export type Capability = (typeof capabilityNames)[number];
 export const capabilityCodec: Codec<Capability> = oneOf(...capabilityNames);

@@ -106,6 +106,8 @@ export interface NodeRecord {
   readonly dangling: readonly DanglingShard[];
   /** Storage engine of a data node, such as `sqlite-1`. Omitted if it has none (engine-kind.ts). */
   readonly engineKind?: string | undefined;
+  /** Address for clients, as host:port. Never a wildcard. */
+  readonly httpAddress?: string | undefined;
   /** Time by which Go coordination nodes have connected to the node (coordination-nodes.ts). */
   readonly reachableAtMs?: number | undefined;
   /** Set until a coordination node calls the node at its new address. */
@@ -125,6 +127,7 @@ export const nodeCodec: Codec<NodeRecord> = object<NodeRecord>({
   joinedAtMs: natural,
   dangling: list(shardRefCodec),
   engineKind: optional(string),
+  httpAddress: optional(string),
   reachableAtMs: optional(natural),
   addressChange: optional(addressChangeCodec),
 });

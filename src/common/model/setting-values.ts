@@ -105,6 +105,11 @@ export function textForm(lengthMax: number): SettingForm<string> {
   };
 }
 
+export const versionForm: SettingForm<string> = {
+  allowed: "three numbers with dots, such as 2.19.0",
+  parse: (text) => (/^(?:(?:0|[1-9]\d{0,2})(?:\.(?!$)|$)){3}$/.test(text) ? text : undefined),
+};
+
 export const switchForm: SettingForm<boolean> = {
   allowed: "[true] or [false]",
   isCaseless: true,

@@ -15,6 +15,7 @@ import {
   textForm,
   timeForm,
   watermarkForm,
+  versionForm,
   wordForm,
   type ReplicaRange,
   type SettingForm,
@@ -238,6 +239,8 @@ export const protectiveSettings: SettingsTable<ProtectiveSettings> = {
 
 interface ClusterSettings extends ValidatedSettings, ProtectiveSettings {
   readonly namesRequired: boolean;
+  readonly reportedVersion: string;
+  readonly reportsVersion7: boolean;
   readonly defaultReplicas: number;
   readonly replaceLostMasters: number;
   readonly keepDeleted: number;
@@ -264,6 +267,18 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
     switchForm,
     false,
     "if true, HTTP requests cannot delete or close indices by `*` or `_all`",
+  ),
+  reportedVersion: row(
+    "cluster.reported_version",
+    versionForm,
+    "3.1.0",
+    "version of OpenSearch in `GET /` and `_nodes`, by which [programs](programs.md) choose their requests",
+  ),
+  reportsVersion7: row(
+    "compatibility.override_main_response_version",
+    switchForm,
+    false,
+    "if true, `GET /` reports Elasticsearch 7.10.2 instead",
   ),
   defaultReplicas: row(
     "cluster.default_number_of_replicas",
@@ -506,48 +521,3 @@ export const ownedNamespaces: readonly string[] = [
   "index.blocks.",
   "index.unassigned.",
 ];
-
-export type FilterAction = "include" | "require" | "exclude";
-
-/** In the order in which the manual lists them. */
-export const filterActions: readonly FilterAction[] = ["include", "require", "exclude"];
-
-const filterHelps: Readonly<Record<FilterAction, string>> = {
-  include: "copies go to nodes that match one of these filters",
-  require: "copies go to nodes that match all of these filters",
-  exclude: "copies never go to nodes that match one of these filters",
-};
-
-export const filterPrefixes: Readonly<Record<"cluster" | "index", string>> = {
-  cluster: allocation,
-  index: indexAllocation,
-};
-
-export const forcePrefix: string = `${allocation}.awareness.force.`;
-
-/** Settings whose names contain a node attribute: `PREFIX<attribute>SUFFIX`. */
-export interface SettingFamily {
-  readonly prefix: string;
-  readonly suffix: string;
-  readonly help: string;
-}
-
-export const settingFamilies: Readonly<Record<"cluster" | "index", readonly SettingFamily[]>> = {
-  cluster: [
-    {
-      prefix: forcePrefix,
-      suffix: ".values",
-      help: "values of an awareness label that reserve space for copies, even if no node has them",
-    },
-    ...filterFamilies(allocation),
-  ],
-  index: filterFamilies(indexAllocation),
-};
-
-function filterFamilies(prefix: string): SettingFamily[] {
-  return filterActions.map((action) => ({
-    prefix: `${prefix}.${action}.`,
-    suffix: "",
-    help: filterHelps[action],
-  }));
-}

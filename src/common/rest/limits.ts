@@ -16,3 +16,5 @@ export const indexPatternsMax = 32;
 export const filterPathLengthMax = 1_024;
 /** Longer values in an HTTP response are filtered and written member by member. */
 export const wholeValueLengthMax: number = 8 * 1024;
+/** The largest body that a data node accepts. */
+export const nodeBodyBytesMax: number = 100 * 2 ** 20;

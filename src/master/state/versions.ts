@@ -131,11 +131,13 @@ export const featureVersions = {
   repeatedPolicies: 25,
   /** Data nodes may write disk format 3. No command changes. */
   diskFormat3: 26,
+  /** `httpAddress` of nodes, and the capability `http_address`. */
+  httpAddresses: 27,
 } as const;
 
 export type Feature = keyof typeof featureVersions;
 
-export const featureVersionMax = 26;
+export const featureVersionMax = 27;
 
 export function featureVersionProblem(version: number): string | undefined {
   const what = `feature version ${String(version)}`;
@@ -205,6 +207,7 @@ export const featureByCapability: ReadonlyMap<string, Feature> = new Map([
   ["snapshots", "snapshots"],
   ["data_streams", "dataStreams"],
   ["repository_format_2", "repositoryIds"],
+  ["http_address", "httpAddresses"],
 ]);
 
 export function isDecodable(

@@ -42,7 +42,7 @@ import { claimDirectory, claimAfterOrder } from "./directory-owner.js";
 import type { Engine } from "./engine.js";
 
 /** The additions of a program that serves clients. */
-export interface Extension extends Pick<NodeDeps, "linger"> {
+export interface Extension extends Pick<NodeDeps, "linger" | "httpAddress"> {
   readonly plainRoles?: readonly PlainTextRole[];
   readonly servesStreams?: boolean;
   /** Can replace the handlers of DataService. */
@@ -79,18 +79,18 @@ const noGate = { pass: (): Promise<void> => Promise.resolve() };
 /** @throws FatalError if the port, the directory or a certificate cannot be used. */
 export async function assembleNode(
   given: DataNodeOptions,
-  { plainRoles = ["node"], dataCalls = (calls) => calls, linger, servesStreams }: Extension = {},
+  { plainRoles = ["node"], dataCalls = (calls) => calls, servesStreams, ...others }: Extension = {},
 ): Promise<AssembledNode> {
   const options = { ...defaults, ...given };
   const { nodeId, dataDir, engine, logger, tls } = options;
   requireMasters(options.masters);
   const tuning = tuningOf(given.tuning);
   const security = tls && (await openNodeSecurity(tls, nodeId, logger, plainRoles));
-  const deps = { logger, security, linger, onFatal: options.onFatal };
+  const watch = new StateWatch(nodeClock);
+  const deps = { logger, security, ...others, ...hooksOf(given, watch) };
   const files = withReserve(diskFiles, dataDir);
   const parts = { options, engine, tuning, logger, files, clock: nodeClock };
   const stores = given.repositories && new Stores(given.repositories, nodeClock);
-  const watch = new StateWatch(nodeClock);
   const { handle, surroundings, behaviour, server } = await startNode(options, deps, {
     peerLinks: GrpcReplicationLinks,
     admit: admissionOf(security?.own, plainRoles),
@@ -146,6 +146,21 @@ export async function assembleNode(
     copies: behaviour.copies,
     stores,
     fence,
+  };
+}
+
+function hooksOf(
+  { onFatal }: DataNodeOptions,
+  watch: StateWatch,
+): Pick<NodeDeps, "onFatal" | "onHeartbeat"> {
+  let wasAllowed = true;
+  return {
+    onFatal,
+    // Masters of release 0.7 omit the filters of sources. None is left once format 3 is allowed.
+    onHeartbeat({ allows_disk_format_3: isAllowed = false }) {
+      if (isAllowed && !wasAllowed) watch.reload();
+      wasAllowed = isAllowed;
+    },
   };
 }
 

@@ -10,6 +10,16 @@ export interface Operation {
   readonly source?: Uint8Array;
   /** Applies the operation only to the document with these values. */
   readonly expected?: { readonly sequence: number; readonly term: number };
+  /** Only for `index` and `delete`, without `expected`. A primary of 0.7 gives `unavailable`. */
+  readonly version?: ExternalVersion;
+}
+
+/** The version that the document gets. With a lower one than the present, it is a conflict. */
+export interface ExternalVersion {
+  /** With `external`, an equal version is a conflict, too. */
+  readonly type: "external" | "external_gte";
+  /** From 0 to `Number.MAX_SAFE_INTEGER`. */
+  readonly value: number;
 }
 
 export type Outcome =
@@ -22,7 +32,7 @@ export type Outcome =
         "created" | "updated" | "deleted" | "not_found" | "unchanged" | "conflict" | "missing";
       readonly sequence: number;
       readonly term: number;
-      /** 0 if the shard does not know the ID. */
+      /** This and `term` are 0 if the shard does not know the ID. */
       readonly version: number;
     }
   | { readonly result: "invalid"; readonly type: string; readonly reason: string }

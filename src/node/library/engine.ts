@@ -11,7 +11,7 @@ export interface StoredDocument {
   readonly sequence: number;
   /** Primary term of that operation. */
   readonly term: number;
-  /** Starts at 1, and increases with each operation on this ID. */
+  /** A safe integer from 0 on. It increases with each operation on this ID, unless a client sets it. */
   readonly version: number;
   /** The result of {@link Prepare}, never empty. Undefined in the marker of a deleted document. */
   readonly body: Uint8Array | undefined;

@@ -44,6 +44,9 @@ export interface NodeDeps {
   readonly onFatal?: ((error: unknown) => void) | undefined;
   /** The port of a stopping node stays open from its unregistration until this has ended. */
   readonly linger?: (() => Promise<void>) | undefined;
+  readonly onHeartbeat?: NodeBehaviour["onHeartbeat"];
+  /** The registration waits for this address for clients, as host:port. */
+  readonly httpAddress?: Promise<string | undefined> | undefined;
 }
 
 export interface Surroundings<Peers> extends Omit<NodeLinks<Peers>, "onPlainTextRule"> {
@@ -142,6 +145,7 @@ class RunningNode implements NodeHandle {
   readonly #registered = Promise.withResolvers<boolean>();
   readonly #membership: Promise<void>;
   #wasRegistered = false;
+  #httpAddress: string | undefined;
   #ended: Promise<void> | undefined;
 
   constructor(parts: Parts) {
@@ -187,7 +191,10 @@ class RunningNode implements NodeHandle {
       request: () => this.#registration(),
       stats: () => behaviour.heartbeatStats(),
       onPlainTextRule: links.onPlainTextRule,
-      onHeartbeat: (response) => behaviour.onHeartbeat?.(response),
+      onHeartbeat: (response) => {
+        behaviour.onHeartbeat?.(response);
+        deps.onHeartbeat?.(response);
+      },
       onRegistered: () => {
         this.#wasRegistered = true;
         this.#registered.resolve(true);
@@ -195,6 +202,7 @@ class RunningNode implements NodeHandle {
       },
     };
     try {
+      if (deps.httpAddress !== undefined) this.#httpAddress = await deps.httpAddress;
       await register(membership, this.#stopping.signal);
     } catch (error) {
       deps.onFatal?.(error);
@@ -204,9 +212,16 @@ class RunningNode implements NodeHandle {
 
   #registration(): RegisterNodeRequest {
     const { options, behaviour, deps } = this.#parts;
-    const request = registration(options, this.port, behaviour);
-    if (deps.security?.own === undefined) return request;
-    return { ...request, capabilities: [...behaviour.capabilities, "tls"] };
+    const address = this.#httpAddress;
+    return {
+      ...registration(options, this.port, behaviour),
+      ...(address !== undefined && { http_address: address }),
+      capabilities: [
+        ...behaviour.capabilities,
+        ...(deps.security?.own === undefined ? [] : ["tls"]),
+        ...(address === undefined ? [] : ["http_address"]),
+      ],
+    };
   }
 
   /** A node that was never registered must not unregister: its ID may belong to another node. */

@@ -17,8 +17,10 @@ export const queryLevelsMax = 20;
 export const clausesMax = 1024;
 /** Maximum length of the text of `multi_match`, times the number of its fields. */
 export const matchedLengthMax: number = 8 * 2 ** 20;
-/** Format 1 needs this limit: SQLite allows 32,766 parameters in a statement. */
-export const queryValuesMax = 30_000;
+/** Twice the default of `index.max_terms_count` in OpenSearch, which limits each list. */
+export const queryValuesMax: number = 2 ** 17;
+/** SQLite allows 32,766 parameters in a statement. */
+export const format1ValuesMax = 30_000;
 export const sortKeysMax = 16;
 /** Maximum number of new fields that one batch or one copy reports. */
 export const newFieldsMax = 10_000;

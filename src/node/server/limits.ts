@@ -1,4 +1,5 @@
 /** Limits of `quidditch-node`. sizing.ts adapts those for memory and threads to the machine. */
+import { nodeBodyBytesMax } from "../../common/rest/limits.js";
 
 export const sourceBytesMax: number = 4 * 2 ** 20;
 /** Maximum nesting of objects and arrays in a source. */
@@ -53,7 +54,7 @@ export const structBytesPerCharacterMax = 6;
 export const coordinationMessageBytesMax: number = 4 * 2 ** 20 - 1024;
 
 /** Maximum size of the body of a bulk request, also after decompression. */
-export const bulkBytesMax: number = 100 * 2 ** 20;
+export const bulkBytesMax: number = nodeBodyBytesMax;
 /** Maximum size of other bodies. */
 export const bodyBytesMax: number = 8 * 2 ** 20;
 /** Maximum number of values, keys and punctuation marks in the JSON of a search or of `_mget`. */

@@ -1,6 +1,7 @@
 /** Starts and stops `quidditch-node`: the library, the SQLite engine, and the ports for clients. */
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { hostPortText, isLoopback } from "../../common/base/host-port.js";
 import type { Logger } from "../../common/base/log.js";
 import { type AssembledNode, assembleNode } from "../library/assembly.js";
 import { nodeClock as clock } from "../library/async.js";
@@ -55,6 +56,7 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   const { log, onFatal } = deps;
   const phase: Phase = { isRegistered: false, isStopping: false, coordinationCallMs: undefined };
   const mappings = Promise.withResolvers<Mappings>();
+  const httpAddress = Promise.withResolvers<string | undefined>();
   const engine = createSqliteEngine({
     rulesOf: async (index) => (await mappings.promise).of(index),
     onRebuildError: (error) => {
@@ -71,11 +73,12 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
     {
       plainRoles: config.plainRoles,
       servesStreams: true,
+      httpAddress: httpAddress.promise,
       dataCalls: (calls) => withCoordinationAge(calls, phase),
       linger: () => sleep(phase.coordinationCallMs === undefined ? 0 : coordinationLingerMs),
     },
   );
-  const clientDeps = clientDepsOf(node, log, phase, config.node.version ?? "");
+  const clientDeps = clientDepsOf(node, log, phase, config);
   const onCoordinationCall = (): void => {
     phase.coordinationCallMs = clock.monotonicMs();
   };
@@ -90,9 +93,12 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   const stopNode = (): Promise<void> => node.handle.stop().then(() => engine.stop());
   const httpOptions = { ...config.http, security: node.security?.own?.http };
   const http = await startHttpServer(httpOptions, clientDeps).catch(async (error: unknown) => {
-    await stopNode();
+    const stopped = stopNode();
+    httpAddress.resolve(undefined);
+    await stopped;
     throw error;
   });
+  httpAddress.resolve(httpAddressOf(config, http.port));
   return {
     address: node.handle.address,
     httpPort: http.port,
@@ -106,6 +112,14 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
       await stopNode();
     },
   };
+}
+
+/** A name in `advertise_addr` also suits the certificate. The masters replace a wildcard. */
+function httpAddressOf({ http, node }: NodeConfig, port: number): string {
+  const isShared = http.host === node.bindAddr && !isLoopback(hostPortText({ ...http, port }));
+  return (
+    http.advertised ?? hostPortText({ host: (isShared && node.advertiseAddr) || http.host, port })
+  );
 }
 
 function tuningOf({ node }: NodeConfig): Partial<Tuning> {
@@ -129,7 +143,13 @@ function withCoordinationAge(calls: DataCalls, phase: Phase): DataCalls {
   };
 }
 
-function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: string): HttpDeps {
+function clientDepsOf(
+  node: AssembledNode,
+  log: Logger,
+  phase: Phase,
+  config: NodeConfig,
+): HttpDeps {
+  const { version = "", nodeId } = config.node;
   const { router, view, barrier, masters } = node;
   const notReady = (): string | undefined => {
     if (phase.isStopping) return "the node is stopping";
@@ -146,6 +166,7 @@ function clientDepsOf(node: AssembledNode, log: Logger, phase: Phase, version: s
   const isReady = (): boolean => notReady() === undefined;
   const metrics = createMetrics({ ...node, version, isReady, heldBytes: () => budget.heldBytes });
   return {
+    self: { nodeId, advertised: config.http.advertised },
     router,
     view,
     barrier,

@@ -1,4 +1,7 @@
 /** Checks that new features name the missing step of an upgrade, and work after the last step. */
+import { join } from "node:path";
+
+import { runAdmin } from "../../support/admin-program.js";
 import { send } from "../../support/node/http-requests.js";
 import type { StartedNode, ProcessCluster } from "../../support/process-cluster.js";
 import { eventually } from "../../support/processes.js";
@@ -60,4 +63,43 @@ async function requireResponse(
   if (statuses.includes(response.status) && text.includes(part)) return;
   const expected = `${statuses.join(" or ")} with "${part}"`;
   throw new Error(`${route}: expected ${expected}, got ${response.status} ${text}`);
+}
+
+/** The first node runs this build, and the others release 0.7. Each has a primary of a new index. */
+export async function requireNoIgnoredOptions(cluster: ProcessCluster): Promise<void> {
+  const node = cluster.node(0);
+  const settings = { number_of_shards: 2 * cluster.nodes.length, number_of_replicas: 1 };
+  await cluster.createIndex("versioned", { settings });
+  const results = new Set<string>();
+  for (let id = 0; id < 40; id++) {
+    const path = `/versioned/_doc/${id}`;
+    const { status, body } = await send(node, `PUT ${path}?version=7&version_type=external`, {});
+    const stored = await send<{ _version?: number }>(node, `GET ${path}`);
+    const hasHint = JSON.stringify(body).includes("upgrade all data nodes");
+    results.add(`${status} ${hasHint} ${stored.body._version}`);
+  }
+  const found = [...results].sort().join();
+  if (found !== "201 false 7,503 true undefined")
+    throw new Error(`writes with external versions gave ${found}`);
+  for (const option of ["terminate_after=1", "track_scores&sort=_id"])
+    await requireResponse(
+      node,
+      [`GET /versioned/_search?${option}`],
+      [200],
+      "upgrade all data nodes",
+    );
+  await send(node, "DELETE /versioned");
+  await cluster.createIndex("filtered", { mappings: { _source: { excludes: ["a"] } } });
+  const file = join(cluster.directory, "filtered.ndjson");
+  const exported = await runAdmin(
+    "index",
+    "export",
+    "filtered",
+    file,
+    "--url",
+    cluster.node(1).url,
+  );
+  if (exported.code !== 0)
+    throw new Error(`an export through release 0.7 failed: ${exported.stderr}`);
+  await send(node, "DELETE /filtered");
 }

@@ -25,6 +25,7 @@ import {
   type ManagedProcess,
 } from "../../support/processes.js";
 import { DocumentWriters } from "./document-writers.js";
+import { requireNoIgnoredOptions } from "./new-features.js";
 import { featureVersionsOf } from "./feature-versions.js";
 import { HttpWriters } from "./http-writers.js";
 import { requireNewFeatures, requireNodeHint, requireUpgradeHints } from "./new-features.js";
@@ -138,10 +139,7 @@ async function rollThrough(
   }
   if (keys !== undefined) {
     await finishUpgrade(cluster);
-    for (const node of nodes) {
-      await exchange(node, masterProgram);
-      await renewReplicas(cluster);
-    }
+    await upgradeFrom07(cluster, nodes, (node) => exchange(node, masterProgram));
     say("empty copies have recovered between nodes of both builds");
     await keys.requireFound(cluster.node());
     say("both builds find each document by keys outside its mapping");
@@ -250,6 +248,18 @@ function registrationsOf(node: ManagedProcess): number {
 
 function countsOf({ indicesCount, documentsCount }: Writers): string {
   return `${String(documentsCount)} documents were acknowledged in ${String(indicesCount)} indices`;
+}
+
+async function upgradeFrom07(
+  cluster: ProcessCluster,
+  nodes: readonly ManagedProcess[],
+  upgrade: (node: ManagedProcess) => Promise<unknown>,
+): Promise<void> {
+  for (const node of nodes) {
+    await upgrade(node);
+    await renewReplicas(cluster);
+    if (node === nodes[0]) await requireNoIgnoredOptions(cluster);
+  }
 }
 
 /** Each node gets empty copies from both others. Only two nodes with format 3 can use an image. */

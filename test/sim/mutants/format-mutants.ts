@@ -11,6 +11,20 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     foundBy: "switch",
   },
   {
+    name: "equal-external-version-wins",
+    file: "node/library/replication/external-versions.ts",
+    find: "version <= present",
+    replace: "version < present",
+    foundBy: "linearizability",
+  },
+  {
+    name: "external-version-is-not-stored",
+    file: "node/library/replication/write-batch.ts",
+    find: "Number.MAX_SAFE_INTEGER) } = operation;",
+    replace: "Number.MAX_SAFE_INTEGER) } = { id: operation.id };",
+    foundBy: "linearizability",
+  },
+  {
     name: "conversion-precedes-the-mark",
     needs: "mastersLast",
     file: "node/library/replication/conversions.ts",

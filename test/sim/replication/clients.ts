@@ -2,7 +2,12 @@
 import { assertDefined } from "../../../src/common/base/assert.js";
 import type { Clock } from "../../../src/common/base/clock.js";
 import type { Random } from "../../../src/common/base/random.js";
-import type { Documents, Outcome, ReadResult } from "../../../src/node/library/documents.js";
+import type {
+  Documents,
+  ExternalVersion,
+  Outcome,
+  ReadResult,
+} from "../../../src/node/library/documents.js";
 import type { Tuning } from "../../../src/node/library/replication/limits.js";
 import { withOwnReplica } from "../../../src/node/library/routing/own-replica.js";
 import { Router } from "../../../src/node/library/routing/router.js";
@@ -50,6 +55,8 @@ export interface ClientSetup {
   readonly node?: LibraryNode | undefined;
   /** Returns the IDs for the next request, the most frequent ones first. */
   readonly ids: () => readonly string[];
+  /** If true, some writes have an external version. */
+  readonly setsVersions?: boolean;
   /** True while no request may fail. */
   readonly mustSucceed: () => boolean;
   /** Receives the result of a shard, and a time before which the routing was not read. */
@@ -134,19 +141,40 @@ export class Client {
       const action = chosen ?? pick(this.random, actions);
       const expected = chance(this.random, 0.2) ? this.#seen.get(id) : undefined;
       const source = Buffer.from(`${this.#number}.${this.#writesCount};`);
-      return { action, id, source, hasNewId, ...(expected && { expected }) };
+      const version = expected === undefined && !hasNewId ? this.#versionFor(action) : undefined;
+      return {
+        action,
+        id,
+        source,
+        hasNewId,
+        ...(expected && { expected }),
+        ...(version && { version }),
+      };
     });
     const calledAt = this.#scene.nowMs;
     const outcomes = await this.#documents.write(this.#indexName, operations);
-    for (const [at, { action, id, source, expected }] of operations.entries()) {
+    for (const [at, { action, id, source, expected, version }] of operations.entries()) {
       const input = {
         action: hasNewId ? "create" : action,
         id,
         text: source.toString(),
         expected: expected && stampOf(expected),
+        version,
       };
       this.#record(input, calledAt, assertDefined(outcomes[at], "each write has an outcome"));
     }
+  }
+
+  /** The versions rise with the time, so that some writes have an outdated one. */
+  #versionFor(action: string): ExternalVersion | undefined {
+    const { random } = this;
+    if (this.#setup.setsVersions !== true || !["index", "delete"].includes(action))
+      return undefined;
+    if (chance(random, 0.3)) return undefined;
+    this.#scene.coverage.count("write with an external version");
+    const rounded = Math.floor(this.#scene.nowMs / 2000) * pick(random, [1, 2 ** 40]);
+    const value = Math.max(0, rounded - random.below(3));
+    return { type: pick(random, ["external", "external_gte"] as const), value };
   }
 
   async #search(): Promise<void> {
@@ -177,7 +205,12 @@ export class Client {
     const stamp = "sequence" in result ? stampOf(result) : "";
     const isSeen = ["found", "created", "updated"].includes(result.result);
     if (isSeen && "sequence" in result) this.#seen.set(input.id, result);
-    const output = { result: result.result, text, stamp };
+    const output = {
+      result: result.result,
+      text,
+      stamp,
+      version: "version" in result ? result.version : undefined,
+    };
     this.#history.push({ ...call, output, returnedAt: this.#scene.nowMs });
   }
 

@@ -1,4 +1,5 @@
 /** The behaviour of one document if all calls ran one after another. */
+import type { ExternalVersion } from "../../../src/node/library/documents.js";
 import type { Model } from "../../faults/linearizability/model.js";
 
 export interface DocumentCall {
@@ -7,6 +8,8 @@ export interface DocumentCall {
   readonly text: string;
   /** Term and sequence number that the document must have. */
   readonly expected: string | undefined;
+  /** Only version-model.ts obeys it. */
+  readonly version?: ExternalVersion | undefined;
 }
 
 export interface DocumentAnswer {
@@ -14,6 +17,7 @@ export interface DocumentAnswer {
   readonly text: string;
   /** Term and sequence number. */
   readonly stamp: string;
+  readonly version?: number | undefined;
 }
 
 interface State {

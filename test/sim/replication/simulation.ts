@@ -241,6 +241,7 @@ function clientOf(
     routerClock: cluster.clock,
     node: sendsOwnReplica(seed) ? scene.nodes[own.number % scene.nodes.length] : undefined,
     ids: () => documentIds,
+    setsVersions: seed % 5 === 2,
     mustSucceed: () => config.isCalm,
   });
 }

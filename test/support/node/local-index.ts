@@ -11,7 +11,11 @@ import {
   withAggregationLimits,
 } from "../../../src/node/server/http/search-aggregations.js";
 import { searchOptionsOf } from "../../../src/node/server/http/search-options.js";
+import { ClusterView } from "../../../src/node/library/routing/cluster-view.js";
+import { VirtualClock } from "../virtual-clock.js";
 import { LocalShard, storedMapping } from "./local-shard.js";
+
+const deps = { clock: new VirtualClock(), view: new ClusterView() };
 
 export class LocalIndex {
   readonly shards: readonly LocalShard[];
@@ -47,7 +51,6 @@ export class LocalIndex {
       if (result.kind === "hits") return result.summaries ?? "";
       throw new RequestError(result.type, result.reason);
     });
-    const deps = { clock: { monotonicMs: () => 0 } };
     const text = await aggregationsTextOf({ summaries }, options, () => undefined, deps);
     return parseJson(text ?? "{}") as JsonObject;
   }
@@ -71,7 +74,6 @@ export class LocalIndex {
     const result = decodeResult(await (count === 1 ? search() : searchInSlices(count, search)));
     if (result.kind !== "hits") return [result.reason];
     const summaries = [result.summaries ?? ""];
-    const deps = { clock: { monotonicMs: () => 0 } };
     const text = await aggregationsTextOf({ summaries }, options, () => undefined, deps);
     return [result.total, text, summaries[0]?.startsWith("[")];
   }

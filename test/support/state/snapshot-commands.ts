@@ -26,7 +26,7 @@ export function clusterWithRepository(): StateFixture {
 }
 
 export function snapshotNode(nodeId: string, engineKind = "sqlite-1"): NodeRegister {
-  const capabilities = capabilityNames.filter((name) => name !== "tls");
+  const capabilities = capabilityNames.filter((name) => name !== "tls" && name !== "http_address");
   return nodeRegister(nodeId, { engineKind, capabilities });
 }
 

@@ -20,7 +20,8 @@ export type CopyKind =
   | "unused_copies"
   | "conversion_delayed"
   | "conversion_failed"
-  | "mixed_fields";
+  | "mixed_fields"
+  | "missing_features";
 
 export const copyKinds: Section<CopyKind> = {
   shards_unusable: {
@@ -184,5 +185,14 @@ export const copyKinds: Section<CopyKind> = {
       "guessed, because no type accepts both, and a declaration cannot be undone. Otherwise, " +
       "declare a type that fits all values, such as `keyword`, with `PUT /INDEX/_mapping`. " +
       "For later indices, add it to their template.",
+  },
+  missing_features: {
+    severities: ["warning", "info"],
+    cause:
+      "An index or a template needs a [feature that data nodes lack](fields.md). The message " +
+      "names the requests that will fail. The severity is lower if only special queries fail.",
+    remedy:
+      "If you need these requests, remove the feature from the template or from the settings of " +
+      "the program. Then create the index again, and copy its documents with `_reindex`.",
   },
 };

@@ -52,6 +52,7 @@ const usesByKind: Readonly<Record<string, readonly SubjectUse[]>> = {
   conversion_delayed: ["node"],
   conversion_failed: ["node"],
   mixed_fields: ["index"],
+  missing_features: ["index"],
   deletions_held: [],
   late_deletion: ["index"],
   lifecycle_blocked: ["index"],

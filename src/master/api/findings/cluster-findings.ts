@@ -21,6 +21,7 @@ import { snapshotFindings } from "./snapshot-findings.js";
 import { counted, timeText } from "../words.js";
 import { durationText } from "../../../common/base/text.js";
 import type { ClusterState } from "../../../common/model/model.js";
+import { featureFindings } from "./feature-findings.js";
 import { formatFindings } from "./format-findings.js";
 import { heldDeletionFindings } from "./held-deletion-findings.js";
 import { retentionFindings } from "./retention-findings.js";
@@ -37,6 +38,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...copyFindings(facts),
     ...intentFindings(facts),
     ...formatFindings(facts),
+    ...featureFindings(facts.featureNeeds),
     ...purgeFindings(state, facts.nowMs),
     ...recentLossFindings(state, facts.nowMs),
     ...protectionFindings(state),

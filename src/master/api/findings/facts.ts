@@ -11,6 +11,7 @@ import type {
   UnconvertedCopy,
 } from "../../placement/view/leader-stats.js";
 import type { ClusterState, Backend } from "../../../common/model/model.js";
+import type { FeatureNeed } from "./feature-findings.js";
 import type { LossResult } from "./loss-risks.js";
 import type { CauseGroup } from "./missing-copies.js";
 import type { ShardAdvice } from "./shard-advice.js";
@@ -142,6 +143,7 @@ export interface ClusterFacts {
   readonly dangling: DanglingShards;
   /** The guessed fields with values of several types, by the name of their index. */
   readonly mixedFields?: ReadonlyMap<string, readonly string[]>;
+  readonly featureNeeds?: readonly FeatureNeed[];
   /** Known to the leader only. */
   readonly snapshots?: SnapshotHealth | undefined;
   /** Known to the leader only. */

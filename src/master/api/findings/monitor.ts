@@ -35,6 +35,7 @@ import { ownFindings } from "./master-findings.js";
 import { pendingOperations } from "../pending-operations.js";
 import type { ShardAdvice, ShardAdvisor } from "./shard-advice.js";
 import { restorePoints } from "./snapshot-findings.js";
+import { findFeatureNeeds } from "./feature-findings.js";
 import { findMixedFields } from "./format-findings.js";
 
 type Deps = Pick<
@@ -169,11 +170,12 @@ export class FindingsMonitor {
     const view = await this.#members(hasLeader);
     const upgrade = upgradeAdmin?.upgrade();
     const nowMs = controlPlane.nowMs();
-    const [masters, dangling, missing, mixedFields] = await Promise.all([
+    const [masters, dangling, missing, mixedFields, featureNeeds] = await Promise.all([
       this.#collectMasterFacts(view),
       new Slicer(clock).runAll(findDanglingShards(state)),
       new Slicer(clock).runAll(groupMissingCopies(state, nowMs)),
       new Slicer(clock).runAll(findMixedFields(state)),
+      new Slicer(clock).runAll(findFeatureNeeds(state)),
     ]);
     return {
       state,
@@ -182,6 +184,7 @@ export class FindingsMonitor {
       dangling,
       missing,
       mixedFields,
+      featureNeeds,
       advice: leader.isSelf ? await this.#advice(missing) : new Map(),
       leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,

@@ -19,7 +19,7 @@ import {
 } from "../../../common/model/model.js";
 import type { NodeAttributes } from "../../../common/model/node-facts.js";
 import { type HealthStatus, whyUnassigned } from "../../state/health.js";
-import { toFieldMappings } from "../../state/mappings/mapping.js";
+import { sourceFilterOf, toFieldMappings } from "../../state/mappings/mapping.js";
 import type { LeaderView } from "../../cluster/control-plane.js";
 import type { ClusterStatus__Output } from "../../../common/generated/quidditch/master/ClusterStatus.js";
 import type { AliasOptions as AliasOptionsMessage } from "../../../common/generated/quidditch/master/AliasOptions.js";
@@ -107,6 +107,7 @@ function toAliasOptions(
  */
 export function toIndexMetadata(record: IndexRecord, withMappings: boolean): IndexMetadata {
   const { settings, stream } = record;
+  const sourceFilter = sourceFilterOf(record.mappings);
   return {
     index_name: record.name,
     index_uuid: record.uuid,
@@ -140,6 +141,7 @@ export function toIndexMetadata(record: IndexRecord, withMappings: boolean): Ind
         timestamp_field: stream.timestampField,
       },
     }),
+    ...(sourceFilter && { source_filter: sourceFilter }),
   };
 }
 

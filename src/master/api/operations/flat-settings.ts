@@ -8,10 +8,7 @@ import type { IndexRecord } from "../../../common/model/model.js";
 import { indexFields } from "../../../common/model/settings-table.js";
 import { providedNameKey } from "./indices.js";
 
-/**
- * The OpenSearch version that masters report. Clients choose their requests by it. Each version
- * number has three parts (major.minor.patch), because the Prometheus exporter requires them.
- */
+/** The version of OpenSearch that masters imitate. `cluster.reported_version` can report another. */
 export const openSearchVersion = {
   number: "3.1.0",
   date: "2025-06-24T00:00:00.000000Z",

@@ -12,7 +12,7 @@ import {
   invalidField,
   MasterError,
 } from "../../../common/base/errors.js";
-import { bareHost } from "../../../common/base/host-port.js";
+import { bareHost, hostPortText, splitAddress } from "../../../common/base/host-port.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
 import type { NodeRegister } from "../../state/commands/nodes.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
@@ -190,12 +190,16 @@ async function withDecodableCapabilities(
   { reader }: NodeDeps,
 ): Promise<NodeRegister> {
   const hasNewCapability = command.capabilities.some((name) => featureByCapability.has(name));
-  if (!hasNewCapability && command.engineKind === undefined) return command;
+  if (!hasNewCapability && (command.engineKind ?? command.httpAddress) === undefined)
+    return command;
   const { state } = await reader.read("linearizable", options);
   // The feature version is unknown until the first leader sets it together with the cluster UUID.
   if (state.clusterUuid === "") throw new MasterError("no_leader", "the cluster is being formed");
   const capabilities = command.capabilities.filter((name) => isDecodable(state, name));
-  return { ...command, capabilities };
+  const { httpAddress, ...older } = command;
+  const address = httpAddress !== undefined &&
+    isDecodable(state, "http_address") && { httpAddress };
+  return { ...older, capabilities, ...address };
 }
 
 /**
@@ -258,14 +262,19 @@ function toRegister(
   context: CallContext,
   deps: NodeDeps,
 ): NodeRegister {
+  const bindAddr = resolveNodeHost({
+    claimed: request.bind_addr,
+    peerHost: context.peerHost,
+    advertiseHost: deps.advertiseHost,
+  });
+  const http = request.http_address === undefined ? undefined : splitAddress(request.http_address);
   return {
     kind: "node.register",
     nodeId: requireText(request.node_id, "node_id"),
     nodeType: toNodeType(request.node_type),
-    bindAddr: resolveNodeHost({
-      claimed: request.bind_addr,
-      peerHost: context.peerHost,
-      advertiseHost: deps.advertiseHost,
+    bindAddr,
+    ...(http && {
+      httpAddress: hostPortText(isWildcard(http.host) ? { ...http, host: bindAddr } : http),
     }),
     grpcPort: requireCount(request.engine_grpc_port ?? request.grpc_port, "grpc_port"),
     attributes: toAttributes(request.attributes),

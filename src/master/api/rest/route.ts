@@ -19,6 +19,12 @@ import { originOf } from "../../../common/rest/request-origin.js";
 import { requireNotRetired } from "../retirement.js";
 import type { ReadMode } from "../read-policy.js";
 import { bodyOfGet } from "./body.js";
+import {
+  type EntryPoint,
+  entryPointField,
+  entryPointIn,
+} from "../../../common/rest/entry-point.js";
+import { isFromThisHost } from "../../../common/rest/origins.js";
 import { parseError } from "../../../common/rest/errors.js";
 import type { RestStats } from "./stats.js";
 import { filtered } from "../../../common/rest/filter-path.js";
@@ -112,6 +118,7 @@ export interface RouteRequest {
   /** True if the request has this path or query parameter, even an empty one. */
   readonly hasPart: (name: string) => boolean;
   readonly context: CallContext;
+  readonly entryPoint: EntryPoint;
   /** Pauses long work, so that it does not block the event loop. */
   readonly slicer: Slicer;
   /** Records the change before a long wait, during which the client may disconnect. */
@@ -168,6 +175,7 @@ export function apiRoute({
         context: contextOf(request, reply, query, { clock: deps.clock, slicer }),
         part: (name) => parts[name] ?? query[name] ?? "",
         hasPart: (name) => (parts[name] ?? query[name]) !== undefined,
+        entryPoint: entryPointOf(request),
         body: received.body,
         slicer,
         writeAuditLine: () => request.writeAuditLine?.(),
@@ -300,6 +308,11 @@ function contextOf(
     callerDeadlineMs: undefined,
     changeFacts: request.changeFacts,
   };
+}
+
+function entryPointOf({ headers, ip: peer }: FastifyRequest): EntryPoint {
+  const given = entryPointIn(headers[entryPointField]);
+  return given ?? { via: isFromThisHost({ peer, headers }) ? "host" : "network" };
 }
 
 /** Aborted if the client disconnects before it has the response. */

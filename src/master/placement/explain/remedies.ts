@@ -23,11 +23,8 @@ import type { CopyQuestion, Decision, NodeQuestion } from "../rules/decision.js"
 import { reasonOf } from "../rules/rule-table.js";
 import type { RemedyName } from "../rules/rule.js";
 import { attributeOf, labelOf } from "../../state/nodes/node-attributes.js";
-import {
-  clusterSettings,
-  forcePrefix,
-  indexSettings,
-} from "../../../common/model/settings-table.js";
+import { forcePrefix } from "../../../common/model/setting-families.js";
+import { clusterSettings, indexSettings } from "../../../common/model/settings-table.js";
 import { addTo } from "../view/loads.js";
 
 const tierSetting = indexSettings.tierPreference.key;

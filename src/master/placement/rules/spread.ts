@@ -6,7 +6,8 @@ import { counted } from "../../../common/base/counted.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import { copiesCountOf, type IndexSettings } from "../../../common/model/model.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
-import { clusterSettings, forcePrefix } from "../../../common/model/settings-table.js";
+import { forcePrefix } from "../../../common/model/setting-families.js";
+import { clusterSettings } from "../../../common/model/settings-table.js";
 import { yes, type Decision, type NodeQuestion } from "./decision.js";
 import { awarenessSetting, decideLabels, eligibleNodes } from "./node-selection.js";
 

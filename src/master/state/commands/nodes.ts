@@ -66,6 +66,7 @@ export interface NodeRegister extends Pick<
   /** Distinguishes processes with the same node ID. Empty if the node sends none. */
   readonly processUuid: string;
   readonly engineKind?: string;
+  readonly httpAddress?: string | undefined;
 }
 
 /** Removes a node and unassigns its copies. */
@@ -139,6 +140,7 @@ export const nodeCommands: CommandTable<
       capabilities: list(capabilityCodec),
       processUuid: string,
       engineKind: optional(string),
+      httpAddress: optional(string),
     },
     validate: (command) =>
       nodeIdProblem(command.nodeId) ??
@@ -146,9 +148,13 @@ export const nodeCommands: CommandTable<
       integerProblem("grpc_port", command.grpcPort, { min: 1, max: limits.portMax }) ??
       attributesProblem(command.attributes) ??
       textProblem("process uuid", command.processUuid, limits.uuidLengthMax) ??
+      httpAddressProblem(command.httpAddress) ??
       engineKindProblem(command.engineKind),
     apply: register,
-    since: (state, { engineKind, capabilities }) =>
+    since: (state, { engineKind, capabilities, httpAddress }) =>
+      (httpAddress !== undefined || capabilities.includes("http_address")
+        ? upgradeNeeded(state, "httpAddresses", "the HTTP address of a node")
+        : undefined) ??
       (capabilities.includes("repository_format_2")
         ? upgradeNeeded(state, "repositoryIds", "the capability repository_format_2")
         : undefined) ??
@@ -218,6 +224,12 @@ function addressProblem(address: string): Rejection | undefined {
   return invalid("bind_addr", text);
 }
 
+function httpAddressProblem(address: string | undefined): Rejection | undefined {
+  const isValid =
+    address === undefined || /^(?:[\w.-]{1,253}|\[[\w:.%-]{2,60}\]):[1-9]\d{0,4}$/.test(address);
+  return isValid ? undefined : invalid("http_address", "must have the form host:port");
+}
+
 function engineKindProblem(kind: string | undefined): Rejection | undefined {
   return kind === undefined ? undefined : wordProblem("engine_kind", kind, limits.wordLengthMax);
 }
@@ -273,6 +285,7 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
     joinedAtMs: known?.joinedAtMs ?? draft.context.nowMs,
     dangling: known?.dangling ?? draft.before.absences.get(command.nodeId)?.dangling ?? [],
     ...engineKindField(command),
+    ...httpAddressField(command),
     ...arrivalOf(draft.before, command, draft.context.nowMs),
   });
   if (known !== undefined && readsLess(known, command)) {
@@ -282,6 +295,10 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
     outdateLostPeers(draft, known);
   endAbsence(draft, command.nodeId);
   return done();
+}
+
+function httpAddressField({ httpAddress }: NodeRegister): Pick<NodeRecord, "httpAddress"> {
+  return httpAddress === undefined ? {} : { httpAddress };
 }
 
 function readsLess(known: NodeRecord, command: NodeRegister): boolean {

@@ -2,7 +2,7 @@
 import { counted } from "../../../common/base/counted.js";
 import { bytesText, withThousands } from "../../../common/base/text.js";
 import type { Action, Condition } from "../../../common/model/lifecycle-policy.js";
-import { filterActions } from "../../../common/model/settings-table.js";
+import { filterActions } from "../../../common/model/setting-families.js";
 import { presentValue, type Subject } from "./conditions.js";
 import { isSizeCondition } from "./support.js";
 

@@ -52,6 +52,23 @@ export function fieldsTreeOf(mappings: Mappings): MappingTree {
   return members === undefined ? toMappingTree(mappings) : parsedMembers(members, ["properties"]);
 }
 
+/** Returns undefined unless the mapping has patterns in `_source`. */
+export function sourceFilterOf(
+  mappings: Mappings,
+): Record<"includes" | "excludes", string[]> | undefined {
+  // The keys are sorted, so most mappings need no search.
+  if (typeof mappings !== "string" || !mappings.startsWith('{"_')) return undefined;
+  if (!/"(?:in|ex)cludes":/.test(mappings)) return undefined;
+  const members = canonicalMembers(mappings, limits.jsonDepthMax);
+  const { _source: source } = members
+    ? parsedMembers(members, ["_source"])
+    : toMappingTree(mappings);
+  const patternsOf = (key: string): string[] =>
+    isJsonObject(source) ? [source[key] ?? []].flat().map(String) : [];
+  const filter = { includes: patternsOf("includes"), excludes: patternsOf("excludes") };
+  return filter.includes.length + filter.excludes.length === 0 ? undefined : filter;
+}
+
 export function mappingTextSteps(tree: MappingTree): Steps<string | undefined> {
   return canonicalJsonSteps(tree, limits.jsonDepthMax);
 }

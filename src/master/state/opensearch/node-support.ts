@@ -28,13 +28,13 @@ export const nodeSupport: Readonly<Record<SupportSubject, Partial<Record<Support
   },
   parameter: {
     obeyed: `analyzer coerce copy_to date_detection dynamic dynamic_date_formats dynamic_templates
-      enabled fields format ignore_above ignore_malformed normalizer null_value numeric_detection
-      path position_increment_gap scaling_factor search_analyzer search_quote_analyzer store
-      value`,
+      enabled fielddata fields format ignore_above ignore_malformed normalizer null_value
+      numeric_detection path position_increment_gap scaling_factor search_analyzer
+      search_quote_analyzer store value`,
     obeyedIfNew: "boost index_options norms similarity split_queries_on_whitespace",
     neutral: `_field_names _meta doc_values eager_global_ordinals index_phrases index_prefixes meta
       term_vector`,
-    rejected: `_routing _source contexts fielddata fielddata_frequency_filter ignore_z_value index
+    rejected: `_routing _source contexts fielddata_frequency_filter ignore_z_value index
       locale max_input_length preserve_position_increments preserve_separators`,
     ignored: "_data_stream_timestamp _size derived include_in_parent include_in_root print_format",
   },

@@ -1,11 +1,8 @@
 /** The effects of lifecycle actions on an index. */
 import type { IndexSettingsPatch } from "../commands/indices.js";
 import type { Action } from "../../../common/model/lifecycle-policy.js";
-import {
-  filterActions,
-  filterPrefixes,
-  indexSettings,
-} from "../../../common/model/settings-table.js";
+import { filterActions, filterPrefixes } from "../../../common/model/setting-families.js";
+import { indexSettings } from "../../../common/model/settings-table.js";
 
 export const writeBlockPatch: IndexSettingsPatch = {
   custom: { [indexSettings.writeBlock.key]: "true" },

@@ -12,16 +12,18 @@ import {
   type Watermark,
 } from "../../../common/model/setting-values.js";
 import {
-  clusterSettings as cluster,
   filterActions,
   filterPrefixes,
   forcePrefix,
+  type FilterAction,
+} from "../../../common/model/setting-families.js";
+import {
+  clusterSettings as cluster,
   indexSettings as ofIndex,
   settingValue,
   validatedSettings,
   valueIfSet,
   type AllocationEnable,
-  type FilterAction,
   type OwnedSetting,
   type RebalanceEnable,
   type ValidatedSettings,

@@ -7,12 +7,12 @@ import { nearestWord } from "../../../common/base/edit-distance.js";
 import { shellWord } from "../../../common/base/text.js";
 import { knownSetting, knownSettingsOf } from "../opensearch/known-settings.js";
 import { listOf } from "../../../common/model/setting-values.js";
+import { settingFamilies } from "../../../common/model/setting-families.js";
 import {
   clusterSettings,
   indexFields,
   indexSettings,
   ownedNamespaces,
-  settingFamilies,
   type OwnedSetting,
 } from "../../../common/model/settings-table.js";
 

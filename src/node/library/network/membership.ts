@@ -118,6 +118,7 @@ const gatedCapabilities: ReadonlySet<string> = new Set([
   "snapshots",
   "data_streams",
   "repository_format_2",
+  "http_address",
 ]);
 
 async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Promise<void> {

@@ -1,6 +1,7 @@
 /** Lets the engine prepare the documents of a request, while earlier batches are being stored. */
 import { within } from "../../../common/host/pause.js";
 import type { IndexIdentity, Prepare, Prepared, PreparedSources } from "../engine.js";
+import { baseActionOf } from "./external-versions.js";
 import { busyMsMax, sourceBytesMax } from "./limits.js";
 import type { WireOperation } from "./messages.js";
 import type { ReplicationDeps } from "./replication-deps.js";
@@ -54,6 +55,7 @@ export class EarlyPreparation {
   }
 }
 
-function isWhole({ action, source }: WireOperation): boolean {
-  return (action === "index" || action === "create") && source.length <= sourceBytesMax;
+function isWhole(operation: WireOperation): boolean {
+  const action = baseActionOf(operation);
+  return (action === "index" || action === "create") && operation.source.length <= sourceBytesMax;
 }

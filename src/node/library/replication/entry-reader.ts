@@ -96,11 +96,12 @@ class Reader {
     return true;
   }
 
-  /** Fails for more than 49 bits. */
+  /** Fails above the safe integers. */
   #varint(): number {
-    for (let value = 0, factor = 1; factor < 2 ** 49 && this.at < this.#end; factor *= 128) {
+    for (let value = 0, factor = 1; factor < 2 ** 56 && this.at < this.#end; factor *= 128) {
       const byte = this.#bytes[this.at++] ?? 0;
       value += (byte & 127) * factor;
+      if (value > Number.MAX_SAFE_INTEGER) break;
       if (byte < 128) return value;
     }
     this.at = Infinity;

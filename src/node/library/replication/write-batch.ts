@@ -5,6 +5,7 @@
 import { assertDefined } from "../../../common/base/assert.js";
 import type { Prepare, Prepared, Proposal, StoredDocument, NewField } from "../engine.js";
 import type { EarlyResults } from "./early-preparation.js";
+import { baseActionOf, isOutdated } from "./external-versions.js";
 import type { LogPoint } from "./history.js";
 import { bodyBytesMax, idBytesMax, objectBytes, overheadBytes, sourceBytesMax } from "./limits.js";
 import {
@@ -107,7 +108,7 @@ export class WriteBatch {
       const decision = decide(operation, known, ready ?? this.#preparationOf(proposal));
       if ("body" in decision) {
         this.#noteFields(request, decision.newFields);
-        const document = this.#write(operation.id, known, decision.body, documents.length);
+        const document = this.#write(operation, known, decision.body, documents.length);
         documents.push(document);
         outcomes.push(outcomeOf(decision.result, document));
         bytes += overheadBytes + document.id.length + document.body.length;
@@ -124,9 +125,15 @@ export class WriteBatch {
   }
 
   /** @param offset Number of the earlier documents in its entry. */
-  #write(id: string, known: Known, body: Uint8Array | undefined, offset: number): WireDocument {
+  #write(
+    operation: WireOperation,
+    known: Known,
+    body: Uint8Array | undefined,
+    offset: number,
+  ): WireDocument {
     const sequence = this.#end.sequence + offset;
-    const version = known.version + 1;
+    // The highest version stays, because no later one would be exact.
+    const { id, version = Math.min(known.version + 1, Number.MAX_SAFE_INTEGER) } = operation;
     const { term } = this.#context;
     this.#known.set(id, { sequence, term, version, body, exists: body !== undefined });
     return { id, sequence, term, version, body: bufferOf(body ?? noBytes) };
@@ -185,7 +192,9 @@ export function memoryBytes(operations: readonly WireOperation[]): number {
 }
 
 /** Returns the outcome of an operation that no primary would accept. */
-export function rejectionOf({ id, action, source }: WireOperation): WireOutcome | undefined {
+export function rejectionOf(operation: WireOperation): WireOutcome | undefined {
+  const { id, source } = operation;
+  const action = baseActionOf(operation);
   const reason =
     idProblem(id) ??
     (source.length > sourceBytesMax ? tooLarge(source.length, sourceBytesMax) : undefined) ??
@@ -209,7 +218,7 @@ function decide(
 ): Decision {
   const rejection = rejectionOf(operation);
   if (rejection !== undefined) return rejection;
-  const { action } = operation;
+  const action = baseActionOf(operation);
   if (action === "update" && !known.exists) return { result: "missing" };
   const hasConflict = isConflict(operation, known);
   // A whole document is validated before its condition is checked.
@@ -243,6 +252,8 @@ function isMerged({ action }: WireOperation, { exists }: Known): boolean {
 function isConflict(operation: WireOperation, known: Known): boolean {
   const { action, if_sequence: sequence, if_term: term } = operation;
   if ((action === "create" || operation.has_new_id === true) && known.exists) return true;
+  if (operation.version !== undefined && known !== absent && isOutdated(operation, known.version))
+    return true;
   if (sequence === undefined && term === undefined) return false;
   return !known.exists || known.sequence !== sequence || known.term !== term;
 }

@@ -27,6 +27,8 @@ export interface IndexView {
   readonly aliases: ReadonlyMap<string, AliasView>;
   /** Set for a backing index, which also has an alias with the name of its data stream. */
   readonly stream?: { readonly name: string; readonly timestampField: string };
+  /** Set if the mapping limits the fields in the sources of responses. */
+  readonly sourceFilter?: Readonly<Record<"includes" | "excludes", readonly string[]>>;
 }
 
 export interface AliasView extends Partial<AliasOptions> {
@@ -209,7 +211,7 @@ function isActive({ state }: { readonly state: string }): boolean {
 }
 
 function indexViewOf(metadata: IndexMetadata): IndexView {
-  const { settings, aliases, stream } = metadata;
+  const { settings, aliases, stream, source_filter: sourceFilter } = metadata;
   const options = new Map(Object.entries(metadata.alias_options));
   return {
     name: metadata.index_name,
@@ -226,5 +228,6 @@ function indexViewOf(metadata: IndexMetadata): IndexView {
       Object.entries(aliases).map(([name, filter]) => [name, { ...options.get(name), filter }]),
     ),
     ...(stream && { stream: { name: stream.name, timestampField: stream.timestamp_field } }),
+    ...(sourceFilter && { sourceFilter }),
   };
 }

@@ -12,6 +12,7 @@ import type {
   ReadResult,
   SearchResult,
 } from "../documents.js";
+import { withVersion } from "../replication/external-versions.js";
 import {
   attemptPauseMsMin,
   partOperationsCountMax,
@@ -232,7 +233,12 @@ export class Router implements Documents {
   }
 }
 
-function wireOperation({ action, id, source, expected, hasNewId }: Operation): WireOperation {
+function wireOperation(given: Operation): WireOperation {
+  const operation = unversioned(given);
+  return given.version === undefined ? operation : withVersion(operation, given.version);
+}
+
+function unversioned({ action, id, source, expected, hasNewId }: Operation): WireOperation {
   const operation = { action, id, source: source === undefined ? noBytes : bufferOf(source) };
   if (expected === undefined)
     return hasNewId === true

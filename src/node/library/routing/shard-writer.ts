@@ -6,6 +6,7 @@ import { status } from "@grpc/grpc-js";
 import { assertDefined } from "../../../common/base/assert.js";
 import { isRejection, statusOf, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
+import { isFromOlderPrimary } from "../replication/external-versions.js";
 import { isLargeWrite } from "../replication/large-write-turns.js";
 import {
   busyMsMax,
@@ -141,6 +142,11 @@ const refusalTexts = {
   REFUSAL_BUSY: "its primary has too many writes, or waits for a replica",
 } as const;
 
+const olderPrimaryFailure: Failure = {
+  result: "unavailable",
+  reason: "the node of the primary does not know external versions; upgrade all data nodes",
+};
+
 /** Each attempt sends the documents again. */
 function pauseMsAfter(
   refusal: keyof typeof refusalTexts,
@@ -153,6 +159,7 @@ function pauseMsAfter(
 export function outcomeOf(outcome: WireOutcome, previous?: Outcome): Outcome {
   const { result, sequence, term, version, error_type: type, reason } = outcome;
   if (result !== "invalid") return { result, sequence, term, version } as Outcome;
+  if (isFromOlderPrimary(reason)) return olderPrimaryFailure;
   const isSame =
     previous?.result === result && previous.type === type && previous.reason === reason;
   return isSame ? previous : { result, type, reason };

@@ -17,6 +17,8 @@ export type Watch = (
   signal: AbortSignal,
 ) => AsyncIterable<StateEvent>;
 
+const reloadsCountMax = 10;
+
 type Selection = Pick<Masters, "monitor" | "onSelected">;
 
 export class StateWatch {
@@ -28,6 +30,8 @@ export class StateWatch {
   /** The newest version that is known to exist. */
   #newestVersion = 0;
   #oldSinceMs = 0;
+  #stream: StreamEnd | undefined;
+  #reloadsLeftCount = 0;
   #lacked: { readonly version: number; readonly atMs: number } | undefined;
 
   constructor(clock: Clock) {
@@ -62,10 +66,15 @@ export class StateWatch {
     this.#masters = masters;
     while (!signal.aborted) {
       const startMs = this.#clock.monotonicMs();
-      const stream = new StreamEnd(this.#clock, signal, masters);
+      const stream = (this.#stream = new StreamEnd(this.#clock, signal, masters));
+      const isReload = this.#reloadsLeftCount > 0;
+      if (isReload) this.#reloadsLeftCount -= 1;
       try {
-        const request = { from_version: this.#version, cluster_uuid: this.view.clusterUuid };
-        await this.#read(watch(request, stream.signal), stream);
+        const request = {
+          from_version: isReload ? 0 : this.#version,
+          cluster_uuid: this.view.clusterUuid,
+        };
+        await this.#read(watch(request, stream.signal), stream, isReload);
       } catch (error) {
         logger.debug({ event: "watch-ended", why: textOf(error) }, "The watch will be resumed");
       }
@@ -73,6 +82,12 @@ export class StateWatch {
       const passedMs = stream.signal.aborted ? this.#clock.monotonicMs() - startMs : 0;
       await pause(this.#clock, Math.max(0, watchRetryMs - passedMs), signal);
     }
+  }
+
+  /** Reads the whole state again, because masters of an older release have sent fewer fields. */
+  reload(): void {
+    this.#reloadsLeftCount = reloadsCountMax;
+    this.#stream?.abort();
   }
 
   /**
@@ -128,12 +143,19 @@ export class StateWatch {
     this.#newestVersion = Math.max(this.#newestVersion, version);
   }
 
-  async #read(events: AsyncIterable<StateEvent>, stream: StreamEnd): Promise<void> {
+  async #read(
+    events: AsyncIterable<StateEvent>,
+    stream: StreamEnd,
+    isReload: boolean,
+  ): Promise<void> {
     let changes: Change[] = [];
     for await (const event of events) {
       stream.noteEvent(event);
       changes.push(withoutMappings(messages.ClusterStateChange.deserialize(event.payload)));
       if (event.last_of_version !== true) continue;
+      // A master that lags must not move the view back.
+      if (isReload && event.version < this.#version) return;
+      if (isReload && !stream.signal.aborted) this.#reloadsLeftCount = 0;
       this.view.apply(changes, event.type === "EVENT_TYPE_SNAPSHOT");
       // The versions of a cluster that was restored or replaced can be lower.
       if (event.version < this.#version) this.#newestVersion = 0;
@@ -162,7 +184,7 @@ class StreamEnd {
   constructor(clock: Clock, stopping: AbortSignal, masters: Selection | undefined) {
     this.#clock = clock;
     this.#stopping = stopping;
-    stopping.addEventListener("abort", this.#abort);
+    stopping.addEventListener("abort", this.abort);
     this.#unsubscribe = masters?.onSelected(() => {
       if (this.#timer === undefined) this.#schedule();
     });
@@ -176,15 +198,15 @@ class StreamEnd {
   close(): void {
     this.#timer?.cancel();
     this.#unsubscribe?.();
-    this.#stopping.removeEventListener("abort", this.#abort);
+    this.#stopping.removeEventListener("abort", this.abort);
   }
 
   #schedule(): void {
     this.#timer?.cancel();
-    this.#timer = this.#clock.after(this.#isInSnapshot ? snapshotPauseMsMax : 0, this.#abort);
+    this.#timer = this.#clock.after(this.#isInSnapshot ? snapshotPauseMsMax : 0, this.abort);
   }
 
-  readonly #abort = (): void => {
+  readonly abort = (): void => {
     this.#aborter.abort();
   };
 }

@@ -5,7 +5,7 @@
 import type { Steps } from "../../../common/base/steps.js";
 import { columnIdOf, ignoredColumn, indexersOf } from "../fields/indexers.js";
 import type { Mapping } from "../fields/mapping.js";
-import type { ColumnName } from "../fields/rule.js";
+import type { ColumnName, Subset } from "../fields/rule.js";
 import { SourceWalker } from "../fields/source-walker.js";
 import { derivingBytesMax } from "../limits.js";
 import { PendingColumnError } from "../request-error.js";
@@ -20,6 +20,7 @@ import { type Needed, neededColumns } from "./stored-columns.js";
 import { subsetColumnOf } from "./string-subsets.js";
 import { type UnmappedPaths, unmappedPathsIn } from "./unmapped-paths.js";
 import { Column } from "./value-column.js";
+import { wordValuesOf } from "./word-values.js";
 import { rememberedByName } from "../fields/remembered.js";
 
 /** The work on some columns. */
@@ -52,7 +53,7 @@ export class SegmentFields {
 
   /** Returns undefined for an empty column. @throws PendingColumnError */
   column({ name, kind, subset }: ColumnName): Column | undefined {
-    if (subset !== undefined) return subsetColumnOf(this, { name, kind }, subset);
+    if (subset !== undefined) return this.#subsetOf({ name, kind }, subset);
     if (this.#last?.name === name && this.#last.kind === kind) return this.#last.column;
     const all =
       this.#last?.name === name ? this.#last.all : this.#needed(requestFor(this.mapping, name));
@@ -102,6 +103,12 @@ export class SegmentFields {
       isWanted: ({ name }) => !skipsIgnored || name !== ignoredColumn.name,
     };
     return this.#stored(neededColumns(segment, mapping, scope, checkTime)) !== undefined;
+  }
+
+  #subsetOf(column: ColumnName, subset: Subset): Column | undefined {
+    if (subset.is !== "words") return subsetColumnOf(this, column, subset);
+    const words = this.column({ name: column.name, kind: "text" });
+    return words && wordValuesOf(this, words, this.mapping.digest + column.name);
   }
 
   #mayIgnoreOutside(): boolean {

@@ -40,7 +40,8 @@ function capabilityOf(json: JsonObject): Capability {
   return {
     type,
     isSearchable: hasValues && textOf(json["index"]) !== "false",
-    isAggregatable: hasColumn && textOf(json["doc_values"]) !== "false",
+    isAggregatable:
+      (hasColumn && textOf(json["doc_values"]) !== "false") || textOf(json["fielddata"]) === "true",
     meta: Object.fromEntries(meta.filter(([key]) => key !== "guessed")),
   };
 }

@@ -107,7 +107,8 @@ export function distinctIndexersOf(
 }
 
 /** Unlike a new `valuesVersion`, these rebuild only the columns that they affect. */
-function correctionsOf({ isGuessed, type }: Rule): string[] {
+function correctionsOf({ isGuessed, type, format = "" }: Rule): string[] {
+  if (format.includes("VV")) return ["regions"];
   return !isGuessed && type.endsWith("long") ? ["exact decimals"] : [];
 }
 

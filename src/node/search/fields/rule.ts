@@ -20,15 +20,18 @@ export type Kind =
 export interface ColumnName {
   readonly name: string;
   readonly kind: Kind;
-  /** If set, the column has only some of the strings of a guessed field. No segment stores it. */
+  /** If set, the column has only some strings or words of a field. No segment stores it. */
   readonly subset?: Subset;
 }
 
 export interface Subset {
-  /** A guessed number, date or address. */
+  /** A guessed number, date or address, or a text with `fielddata`. */
   readonly field: Rule;
-  /** `digits` are the strings that fit a number. An unmapped path stores them only as text. */
-  readonly is: "misfits" | "digits";
+  /**
+   * `digits` are the strings that fit a number. An unmapped path stores them only as text. `words`
+   * are those of the text, as keywords.
+   */
+  readonly is: "misfits" | "digits" | "words";
 }
 
 const typesOfKinds: readonly (readonly [Kind, string])[] = [
@@ -85,7 +88,7 @@ export function ruleOf(
   isGuessed: boolean,
   context: RuleContext,
 ): Rule {
-  const type = String(json["type"]);
+  const type = textOf(json["type"]) ?? "undefined";
   const option = (key: string): string =>
     textOf(json[key]) ?? context.settings[`index.mapping.${key}`] ?? "";
   const rule: Rule = {
@@ -108,7 +111,7 @@ export function ruleOf(
       ruleOf(`${name}.${key}`, field, isGuessed, context),
     ),
     makesGrams: false,
-    copyTargets: [json["copy_to"] ?? []].flat().map(String),
+    copyTargets: [json["copy_to"] ?? []].flat().flatMap((target) => textOf(target) ?? []),
   };
   const details = detailsOf(rule, context);
   const makesGrams = [details.analyzers?.index, ...rule.multiFields].some((one) => one?.makesGrams);
@@ -130,6 +133,14 @@ export function textOf(parameter: unknown): string | undefined {
 export function guessMarkOf({ meta }: JsonObject): string | undefined {
   const mark = isJsonObject(meta) ? meta["guessed"] : undefined;
   return mark === "true" || mark === "mixed" ? mark : undefined;
+}
+
+/** Returns the rule for sorting and aggregating by the words of a text, if its mapping allows that. */
+export function fielddataOf(field: Rule): Rule | undefined {
+  const { kind, json } = field;
+  const isAllowed = textOf(json["fielddata"]) === "true" && !("fielddata_frequency_filter" in json);
+  if (kind !== "text" || !isAllowed) return undefined;
+  return { ...field, kind: "keyword", subset: { field, is: "words" } };
 }
 
 export function isDate({ kind }: ColumnName): boolean {

@@ -9,7 +9,7 @@ import {
 import type { MarkedSegment } from "../blocks/marked-segment.js";
 import { SegmentFields } from "../blocks/segment-fields.js";
 import { detailsFinderOf } from "../details/hit-details.js";
-import { type Key, keyOfNumber, onlyKey } from "../fields/keys.js";
+import { type Key, keyOfNumber, numberOfKey, onlyKey } from "../fields/keys.js";
 import type { Mapping } from "../fields/mapping.js";
 import type { ColumnName } from "../fields/rule.js";
 import { ColumnQueries } from "../queries/column-queries.js";
@@ -29,6 +29,7 @@ import { constantPlan, type Part, type Plan } from "./plan.js";
 import { planOf } from "./planning.js";
 import { withScratch } from "./scratch.js";
 import { type Slots } from "./slots.js";
+import { documentsUntil } from "./termination.js";
 import { type Candidate, TopHits } from "./top-hits.js";
 import { unmappedFieldsOf } from "./unmapped-fields.js";
 import { allSlots } from "../blocks/bytes.js";
@@ -56,6 +57,8 @@ interface Search {
   readonly parts: readonly Part[];
   readonly context: QueryContext;
   readonly clause: Clause;
+  /** Set if `terminate_after` omits the other documents. */
+  readonly scope?: Plan | undefined;
 }
 
 /** @throws RequestError */
@@ -70,6 +73,14 @@ export function searchSegments(shard: SearchedShard, request: ShardRequest): Sha
   const clause = parseFilteredQuery(query, filters, new ColumnQueries(context));
   const search = { shard, parts, context, clause };
   if (request.fetched !== undefined) return fetchHits(search, request, request.fetched);
+  if (request.terminatesAfter === undefined) return runSearch(search, request);
+  const scope = documentsUntil(request.terminatesAfter, hitsPlanOf(search, request, false), parts);
+  const result = runSearch({ ...search, scope }, request);
+  return result.kind === "hits" ? { ...result, isTerminated: scope !== undefined } : result;
+}
+
+function runSearch(search: Search, request: ShardRequest): ShardResult {
+  const { shard } = search;
   const sliced = shard.slice && searchSlice(search, request, shard.slice);
   if (sliced !== undefined) return sliced;
   if (request.aggregations === undefined) return findHits(search, request);
@@ -108,7 +119,7 @@ function aggregatedShardOf(search: Search, request: ShardRequest): AggregatedSha
     plan: queryPlanOf(search, request, false),
     checkTime: shard.checkTime,
     hitsFinderOf: (inner, isGlobal) =>
-      hitsFinderOf(isGlobal ? { ...search, clause: { is: "all" } } : search, {
+      hitsFinderOf(isGlobal ? { ...search, clause: { is: "all" }, scope: undefined } : search, {
         ...inner,
         boost: request.boost,
       }),
@@ -123,41 +134,78 @@ function hitsFinderOf(
   const { shard, context } = search;
   const keys = sortKeysOf(request, context);
   const sort = keys.length === 0 ? ["_score", "_doc"] : "_doc";
-  const allKeys = [...keys, ...sortKeysOf({ sort }, context)];
-  const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
+  const allKeys = [...keys, ...sortKeysOf({ sort }, context), ...trackedKeysOf(request, context)];
+  const scoreAt = allKeys.findIndex(isScoreKey);
   const plan = queryPlanOf(search, request, scoreAt >= 0);
   const order = keys.map((key) => orderOf(key, shard));
+  const byScore = request.tracksScores === true && scoreKeysOf(context);
   return (documents) => {
-    const top = new TopHits(allKeys, undefined, request.size);
-    const slotsByPart = new Map(documents.map(({ part, slots }) => [part, slots]));
-    for (const ranked of top.inOrder([...slotsByPart.keys()])) {
-      const { part } = ranked;
-      const slots = slotsByPart.get(part);
-      if (slots === undefined || !top.canUse(ranked)) continue;
-      part.checkTime();
-      withScratch(() => {
-        top.add(part, slots, (some) =>
-          scoresOf(part, assertDefined(plan.matcherFor(part), "a bucket has only matches"), some),
-        );
-      });
-    }
+    const top = bestAmong(documents, plan, new TopHits(allKeys, undefined, request.size));
+    const best = byScore && bestAmong(documents, plan, new TopHits(byScore, undefined, 1));
     const detailsOf = detailsFinderFor(search, request, top.best);
     const options = { mapping: shard.mapping, keys, scoreAt, score: null, detailsOf };
     const total = documents.reduce((sum, { slots }) => sum + slots.length, 0);
-    return { total, hits: hitsOf(top.best, request, options), order };
+    return {
+      total,
+      hits: hitsOf(top.best, request, options),
+      order,
+      ...(best && { scoreMax: firstScoreOf(best) }),
+    };
   };
+}
+
+function bestAmong(
+  documents: readonly { readonly part: Part; readonly slots: Slots }[],
+  plan: Plan,
+  top: TopHits,
+): TopHits {
+  const slotsByPart = new Map(documents.map(({ part, slots }) => [part, slots]));
+  for (const ranked of top.inOrder([...slotsByPart.keys()])) {
+    const { part } = ranked;
+    const slots = slotsByPart.get(part);
+    if (slots === undefined || !top.canUse(ranked)) continue;
+    part.checkTime();
+    withScratch(() => {
+      top.add(part, slots, (some) =>
+        scoresOf(part, assertDefined(plan.matcherFor(part), "a bucket has only matches"), some),
+      );
+    });
+  }
+  return top;
 }
 
 /** Obeys `min_score`, but not `post_filter`. */
 function queryPlanOf(
-  { clause, parts }: Search,
+  { clause, parts, scope }: Search,
   { scoreMin, boost = 1 }: ShardRequest,
   isScored: boolean,
 ): Plan {
-  return withScoreMin(
+  const plan = withScoreMin(
     planOf(clause, parts, isScored || scoreMin !== undefined ? boost : 0),
     scoreMin,
   );
+  return scope === undefined ? plan : filtered(plan, scope);
+}
+
+/** After the sequence number, a key gives the hits their scores without changing their order. */
+function trackedKeysOf({ tracksScores }: ShardRequest, context: QueryContext): SortKey[] {
+  return tracksScores === true ? sortKeysOf({ sort: "_score" }, context) : [];
+}
+
+function trackedScoreOf(search: Search, request: ShardRequest): { scoreMax?: number | null } {
+  if (request.tracksScores !== true) return {};
+  const top = new TopHits(scoreKeysOf(search.context), undefined, 1);
+  collect(search.parts, hitsPlanOf(search, request, true), top, 0);
+  return { scoreMax: firstScoreOf(top) };
+}
+
+function scoreKeysOf(context: QueryContext): SortKey[] {
+  return sortKeysOf({ sort: ["_score", "_doc"] }, context);
+}
+
+function firstScoreOf({ best }: TopHits): number | null {
+  const key = best[0]?.keyAt(0);
+  return typeof key === "string" ? shortFloatOf(Number(numberOfKey(key))) : null;
 }
 
 function hitsPlanOf(search: Search, request: ShardRequest, isScored: boolean): Plan {
@@ -168,28 +216,30 @@ function hitsPlanOf(search: Search, request: ShardRequest, isScored: boolean): P
 }
 
 function findHits(search: Search, request: ShardRequest): Extract<ShardResult, { kind: "hits" }> {
-  const { shard, parts, context, clause } = search;
+  const { shard, parts, context } = search;
   const { mapping, documentsCount } = shard;
   const { searchAfter, afterSequence, size, totalMax = Infinity } = request;
   const keys = sortKeysOf(request, context);
   let after = searchAfter === undefined ? undefined : afterKeysOf(request, keys);
-  const isScored = size > 0 && (keys.length === 0 || keys.some(({ by }) => by === "_score"));
+  const tracked = trackedKeysOf(request, context);
+  const isScored = size > 0 && (keys.length === 0 || [...keys, ...tracked].some(isScoreKey));
   const plan = hitsPlanOf(search, request, isScored);
   const sort = keys.length === 0 && plan.score === undefined ? ["_score", "_doc"] : "_doc";
-  const allKeys = [...keys, ...sortKeysOf({ sort }, context)];
+  const allKeys = [...keys, ...sortKeysOf({ sort }, context), ...tracked];
   if (afterSequence !== undefined && size > 0)
     after = keysOfHit(afterSequence, parts, plan, allKeys);
   const top = new TopHits(allKeys, after, size);
-  const isAll = matchesAll(clause, request);
+  const isAll = matchesAll(search, request);
   const count = collect(parts, plan, top, isAll ? 0 : totalMax);
   const score = isScored ? shortFloatOf(Math.fround(plan.score ?? 0)) : null;
   const detailsOf = detailsFinderFor(search, request, top.best);
-  const scoreAt = allKeys.findIndex(({ by }) => by === "_score");
+  const scoreAt = allKeys.findIndex(isScoreKey);
   const options = { mapping, keys, scoreAt, score, detailsOf };
   return {
     kind: "hits",
     total: Math.min(isAll ? documentsCount : count, totalMax),
     ...sentHitsOf(search, request, top.best, options),
+    ...trackedScoreOf(search, request),
     ...(documentsCount === 0 && { isEmpty: true }),
     ...(size + keys.length > 0 && { order: keys.map((key) => orderOf(key, shard)) }),
   };
@@ -305,8 +355,12 @@ function detailsFinderFor(
   };
 }
 
-function matchesAll(clause: Clause, { postFilter, scoreMin }: ShardRequest): boolean {
-  return clause.is === "all" && postFilter === undefined && scoreMin === undefined;
+function matchesAll({ clause, scope }: Search, { postFilter, scoreMin }: ShardRequest): boolean {
+  return clause.is === "all" && (postFilter ?? scoreMin ?? scope) === undefined;
+}
+
+function isScoreKey({ by }: SortKey): boolean {
+  return by === "_score";
 }
 
 /** Returns the sort keys of an earlier hit of the same search on the same state. */
@@ -339,6 +393,7 @@ function orderOf(key: SortKey, { mapping, documentsCount }: SearchedShard): Sort
     isMissingFirst,
     kind,
     missing: sortValueOf(key, null),
+    ...(key.missingValue !== undefined && { hasGivenMissing: true as const }),
   };
   if (by !== "unknown") return order;
   const isRequired = unmappedType === undefined && documentsCount > 0 && !mapping.isConverted;

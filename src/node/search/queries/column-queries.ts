@@ -15,7 +15,7 @@ import { FieldNames, type NamedTarget, plainNameOf } from "./field-names.js";
 import { format2QueriesOf } from "./format-2-queries.js";
 import { mayFit, MisfitError } from "./key-ranges.js";
 import { childrenOf, type Clause, type Leaf } from "./leaves.js";
-import { queryExpansionsMax } from "./limits.js";
+import { addedWordsMax, queryExpansionsMax } from "./limits.js";
 import { RuleClauses } from "./rule-clauses.js";
 import { dateMathError, isDateMath, tooManyClauses } from "./syntax.js";
 import { type QueryContext, realNameOf, type Target } from "./targets.js";
@@ -28,6 +28,7 @@ export class ColumnQueries implements FieldQueries<Leaf> {
   readonly #context: QueryContext;
   readonly #names: FieldNames;
   #valuesCount = 0;
+  #addedWordsCount = 0;
   #wordsCount = 0;
   #expansionsCount = 0;
 
@@ -157,9 +158,11 @@ export class ColumnQueries implements FieldQueries<Leaf> {
     if (clause.is !== "words") this.#countValues(Number("column" in clause));
     for (const { keys } of clause.is === "words" ? clause.words : []) {
       // N-grams can share their position.
-      this.#countValues(keys.length - 1);
-      if (this.#names.isFromPattern(name)) this.#countValues(1);
-      else if (++this.#wordsCount > clausesMax) throw tooManyClauses();
+      const isFromPattern = this.#names.isFromPattern(name);
+      this.#addedWordsCount += keys.length - Number(!isFromPattern);
+      if (this.#addedWordsCount > addedWordsMax)
+        throw invalidValue(`the query has more than ${addedWordsMax} values`);
+      if (!isFromPattern && ++this.#wordsCount > clausesMax) throw tooManyClauses();
     }
     if ("expansionsMax" in clause) this.#expansionsCount += clause.expansionsMax;
     if (this.#expansionsCount <= queryExpansionsMax) return clause;

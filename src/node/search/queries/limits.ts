@@ -13,3 +13,8 @@ export const fieldUsesMax = 30_000;
 /** The default of `index.max_regex_length`. */
 export const regexpLengthDefault = 1000;
 export const flagsLengthMax = 200;
+/** Maximum total length of the Base64 texts in one query, and the nesting of their JSON. */
+export const wrappedLengthMax: number = 2 ** 20;
+export const wrappedLevelsMax = 100;
+/** Maximum number of n-grams, and of words in the fields that patterns find, in one query. */
+export const addedWordsMax = 30_000;

@@ -61,6 +61,12 @@ export interface ShardRequest {
   readonly acceptsSlices?: boolean | undefined;
   /** For each deferrable aggregation: the only terms that need their inner aggregations. */
   readonly innerKeys?: readonly (readonly Key[])[];
+  /** For a shard without a sorted field: true where its `missing` value sorts before `searchAfter`. */
+  readonly areMissingPassed?: readonly boolean[];
+  /** Hits have scores even if `sort` does not use them. The result must have `scoreMax`. */
+  readonly tracksScores?: boolean | undefined;
+  /** The search ends at this hit, in the order of storage. The result must have `isTerminated`. */
+  readonly terminatesAfter?: number | undefined;
 }
 
 export interface AggregationsRequest {
@@ -118,6 +124,8 @@ export interface SortOrder {
   readonly unknownName?: string;
   /** True if the search must fail unless another shard knows that field. */
   readonly isRequired?: boolean;
+  /** True if `missing` is from the request, and so can sort between other values. */
+  readonly hasGivenMissing?: true;
 }
 
 export type ShardResult =
@@ -135,6 +143,10 @@ export type ShardResult =
       readonly origin?: string;
       /** True if the shard has omitted inner aggregations. */
       readonly lacksInner?: true;
+      /** The best score of all matches, or null without one. */
+      readonly scoreMax?: number | null;
+      /** True if `terminatesAfter` has omitted a hit. */
+      readonly isTerminated?: boolean;
       /** Only within a node, for the result of a slice: the state of the copy, and `totalMax`. */
       readonly slice?: { readonly state: string; readonly totalMax?: number | undefined };
     }

@@ -1,15 +1,20 @@
 /** Counts the parts of a query, so that a large request is rejected before it is converted. */
 import { clausesMax, matchedLengthMax } from "../limits.js";
 import { RequestError } from "../request-error.js";
-import { fieldUsesMax, queryStringsLengthMax } from "./limits.js";
+import { fieldUsesMax, queryStringsLengthMax, wrappedLengthMax } from "./limits.js";
 import { syntaxError, tooManyClauses } from "./syntax.js";
 
-/** Each method throws a RequestError above its limit. */
+/** Each method that counts throws a RequestError above its limit. */
 export class QueryBudget {
   #clausesCount = 0;
   #fieldUsesCount = 0;
   #stringsLength = 0;
   #matchedLength = 0;
+  #wrappedLength = 0;
+
+  fitsWrapped(length: number): boolean {
+    return (this.#wrappedLength += length) <= wrappedLengthMax;
+  }
 
   countClauses(count: number): void {
     this.#clausesCount += count;

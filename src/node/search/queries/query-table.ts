@@ -21,6 +21,7 @@ import { simpleQueryStringQuery } from "./types/simple-query-string.js";
 import { termQuery } from "./types/term.js";
 import { termsQuery } from "./types/terms.js";
 import { wildcardQuery } from "./types/wildcard.js";
+import { wrapperQuery } from "./types/wrapper.js";
 
 export const queryTypes: readonly QueryType[] = [
   boolQuery,
@@ -44,4 +45,5 @@ export const queryTypes: readonly QueryType[] = [
   termQuery,
   termsQuery,
   wildcardQuery,
+  wrapperQuery,
 ];

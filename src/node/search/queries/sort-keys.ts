@@ -1,5 +1,5 @@
 /** Finds the columns of `sort`, and converts between their keys and OpenSearch's sort values. */
-import { exactNumberOf } from "../../../common/base/exact-number.js";
+import { exactNumberOf, isJsonNumber } from "../../../common/base/exact-number.js";
 import {
   addressOfKey,
   type Key,
@@ -9,10 +9,10 @@ import {
   numberOfKey,
   textOfKey,
 } from "../fields/keys.js";
-import { isDate, kindsOfTypes, type Rule, textOf } from "../fields/rule.js";
-import { isScalar } from "../fields/scalars.js";
+import { fielddataOf, isDate, kindsOfTypes, type Rule, textOf } from "../fields/rule.js";
+import { isScalar, type Scalar } from "../fields/scalars.js";
 import { exactValueOf, integerRanges, keyOf } from "../fields/values.js";
-import { invalidValue } from "../request-error.js";
+import { invalidValue, preview } from "../request-error.js";
 import type { ShardRequest, SortValue } from "./messages.js";
 import { afterValuesOf, invalidAfterValue, shortFloatOf, unknownSortText } from "./sort-syntax.js";
 import { type SortOptions, sortOptionsOf } from "./sort-syntax.js";
@@ -35,10 +35,14 @@ const metadataTypes = { _score: "float", _id: "keyword", _doc: "long" } as const
 
 /** @throws RequestError */
 export function sortKeysOf(
-  { sort, indexName = "" }: Pick<ShardRequest, "sort" | "indexName">,
+  {
+    sort,
+    indexName = "",
+    areMissingPassed,
+  }: Pick<ShardRequest, "sort" | "indexName" | "areMissingPassed">,
   context: QueryContext,
 ): SortKey[] {
-  return sortOptionsOf(sort).map((options) => {
+  return sortOptionsOf(sort).map((options, at) => {
     const { name } = options;
     const typed = (type: string): Rule => ({
       ...context.mapping.guessedRule(name, { type }),
@@ -65,9 +69,17 @@ export function sortKeysOf(
     if (givenType === undefined && !isUnmapped(context.mapping.fieldAt(name))) {
       throw fieldError(unknownSortText(name));
     }
-    const type = givenType ?? (name.endsWith(".keyword") ? "keyword" : "long");
-    return { ...options, by: "unknown", rule: typed(type), missing: null };
+    const isMissingFirst =
+      options.missingValue === undefined ? options.isMissingFirst : areMissingPassed?.[at] === true;
+    const type = givenType ?? assumedTypeOf(options);
+    return { ...options, isMissingFirst, by: "unknown", rule: typed(type), missing: null };
   });
+}
+
+/** For a field that the shard does not know. The type in another shard replaces it. */
+function assumedTypeOf({ name, missingValue = 0 }: SortOptions): string {
+  if (name.endsWith(".keyword") || !isJsonNumber(missingValue)) return "keyword";
+  return /^-?\d{1,18}$/.test(String(missingValue)) ? "long" : "double";
 }
 
 function unmappedTypeOf({ unmappedType: given }: SortOptions): string | undefined {
@@ -92,7 +104,8 @@ function sortedRuleOf(name: string, context: QueryContext): Rule | undefined {
     ["number", "boolean"].includes(target.rule.kind);
   if (keepsOrder && rules.some(({ kind }) => kind === "number"))
     return mapping.guessedRule(target.rule.name, { type: "long" });
-  const rule = rules.find(({ kind }) => kind !== "text" && kind !== "flat");
+  const rule =
+    rules.find(({ kind }) => kind !== "text" && kind !== "flat") ?? fielddataOf(target.rule);
   if (rule !== undefined) return rule;
   throw invalidValue(
     `cannot sort by the ${target.rule.type} field [${name}]; use a keyword field instead`,
@@ -100,7 +113,9 @@ function sortedRuleOf(name: string, context: QueryContext): Rule | undefined {
 }
 
 /** As in OpenSearch, a missing number is the highest or lowest one of its type. */
-function missingKeyOf({ kind, type, isGuessed }: Rule, options: SortOptions): Key | null {
+function missingKeyOf(rule: Rule, options: SortOptions): Key | null {
+  const { kind, type, isGuessed } = rule;
+  if (options.missingValue !== undefined) return givenKeyOf(rule, options.missingValue);
   if (kind === "keyword" || kind === "ip") return null;
   const isHighest = options.isDescending === options.isMissingFirst;
   if (kind === "number" && !integerRanges.has(type))
@@ -109,6 +124,14 @@ function missingKeyOf({ kind, type, isGuessed }: Rule, options: SortOptions): Ke
   const isShort = kind === "boolean" || (kind === "number" && type !== "long" && !isGuessed);
   const bound = isShort ? 2n ** 31n : 2n ** 63n;
   return keyOfNumber(isHighest ? bound - 1n : -bound);
+}
+
+function givenKeyOf(rule: Rule, given: Scalar): Key {
+  const key = afterKeyOf(rule, given);
+  if (typeof key === "string") return key;
+  throw invalidValue(
+    `[missing] of the sort by [${rule.name}] is [${preview(given)}], which is no ${rule.type}`,
+  );
 }
 
 export function sortValueOf(sortKey: SortKey, given: Key | null): SortValue {

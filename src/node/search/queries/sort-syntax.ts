@@ -1,8 +1,9 @@
 /** Reads the parts of `sort` and `search_after` that do not depend on an index. */
 import { isJsonObject } from "../../../common/base/canonical-json.js";
+import type { Scalar } from "../fields/scalars.js";
 import { sortKeysMax } from "../limits.js";
 import { invalidValue, preview, RequestError } from "../request-error.js";
-import { asContent, choiceOf, listOf, optionsOf, syntaxError } from "./syntax.js";
+import { asContent, choiceOf, listOf, optionsOf, scalarOf, syntaxError } from "./syntax.js";
 
 export interface SortOptions {
   readonly name: string;
@@ -10,6 +11,8 @@ export interface SortOptions {
   /** Selects one of several values of a document. */
   readonly mode: "min" | "max";
   readonly isMissingFirst: boolean;
+  /** Replaces the value of a document without the field. */
+  readonly missingValue?: Scalar;
   readonly unmappedType: unknown;
 }
 
@@ -31,11 +34,16 @@ function orderOf(name: string, given: unknown): SortOptions {
   const options = optionsOf("sort", given, ["order", "mode", "missing", "unmapped_type"]);
   const order = options["order"] ?? (name === "_score" ? "desc" : "asc");
   const isDescending = choiceOf("order", order, ["asc", "desc"]) === "desc";
+  const missing = scalarOf("missing", options["missing"] ?? "_last");
+  const place = /^_(first|last)$/i.test(String(missing))
+    ? String(missing).toLowerCase()
+    : undefined;
   return {
     name,
     isDescending,
     mode: choiceOf("mode", options["mode"], isDescending ? ["max", "min"] : ["min", "max"]),
-    isMissingFirst: choiceOf("missing", options["missing"], ["_last", "_first"]) === "_first",
+    isMissingFirst: place === "_first",
+    ...(place === undefined && { missingValue: missing }),
     unmappedType: options["unmapped_type"],
   };
 }

@@ -1,6 +1,7 @@
 /** The write that each kind of change by query sends for a hit. */
 import { assertDefined } from "../../../common/base/assert.js";
 import type { Steps } from "../../../common/base/steps.js";
+import type { ExternalVersion } from "../../library/documents.js";
 import type { FoundHit } from "../requests/best-hits.js";
 import type { Write } from "../requests/writes.js";
 
@@ -12,6 +13,8 @@ export type Effect =
       /** An index, an alias or a data stream. */
       readonly destination: string;
       readonly action: "index" | "create";
+      /** If set, each copy gets the version of its original. */
+      readonly versionType?: ExternalVersion["type"] | undefined;
       /** Takes and returns JSON. */
       readonly filter?: ((source: string) => Steps<string>) | undefined;
     };
@@ -39,5 +42,7 @@ function* writeOf(hit: FoundHit, effect: Effect, index: string): Steps<Write> {
     return { action: "index", index, id, source: Buffer.from(text), expected };
   }
   const selected = effect.filter === undefined ? text : yield* effect.filter(text);
-  return { action: effect.action, index, id, source: Buffer.from(selected) };
+  const { action, versionType: type } = effect;
+  const version = type && { version: { type, value: hit.version } };
+  return { action, index, id, source: Buffer.from(selected), ...version };
 }

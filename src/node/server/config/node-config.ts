@@ -31,6 +31,8 @@ export interface NodeConfig {
     readonly host: string;
     readonly port: number;
     readonly advertiseHost: string;
+    /** As host:port. */
+    readonly advertised?: string | undefined;
     readonly corsOrigins: readonly string[];
   };
   readonly plainRoles: readonly PlainTextRole[];
@@ -124,9 +126,13 @@ function pickConfig(
   const grpcPort = picker.pick(settings.grpcPort);
   const tls = pickTls(picker);
   const isOpen = tls !== undefined || isLoopbackHost(bindAddr);
+  const host = picker.pick(settings.httpBindAddr, isOpen ? bindAddr : "127.0.0.1");
+  const port = picker.pick(settings.httpPort);
+  const advertised = picker.pick(settings.httpAdvertiseAddr, undefined);
   const http = {
-    host: picker.pick(settings.httpBindAddr, isOpen ? bindAddr : "127.0.0.1"),
-    port: picker.pick(settings.httpPort),
+    host,
+    port,
+    advertised: advertised && hostPortText(advertised),
     advertiseHost: advertiseAddr ?? (isWildcard(bindAddr) ? "" : bindAddr),
     corsOrigins: picker.pick(settings.corsOrigins),
   };

@@ -12,6 +12,7 @@ type Label = readonly [key: string, value: string];
 interface SettingsTable extends ServerSettings {
   readonly masters: Setting<readonly HostPort[]>;
   readonly httpBindAddr: Setting<string>;
+  readonly httpAdvertiseAddr: Setting<HostPort>;
   readonly corsOrigins: DefaultedSetting<readonly string[]>;
   readonly tier: Setting<string>;
   readonly labels: Setting<readonly Label[]>;
@@ -111,6 +112,15 @@ export const settings: SettingsTable = {
     parse: values.wholeNumber(0, 65_535),
     fallback: 9200,
     help: "port for clients, metrics and health checks; 0 selects a free port",
+  },
+  httpAdvertiseAddr: {
+    ...named("http_advertise_addr", "HOST:PORT"),
+    parse: values.hostPort(9200),
+    show: hostPortText,
+    without:
+      "`http_bind_addr`, or the host for other nodes if that is a wildcard, with `http_port`",
+    example: "search-1.example.org:9200",
+    help: "address in `_nodes`, for clients that discover the nodes",
   },
   corsOrigins: { ...httpSettings.corsOrigins, ...named("http_cors_origins", "LIST") },
   zone: {

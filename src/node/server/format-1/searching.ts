@@ -3,7 +3,7 @@ import { sourceOf, textOf } from "../../search/blocks/body.js";
 import { fieldQueriesOf } from "./field-queries.js";
 import type { Mapping } from "./mapping.js";
 import { timeoutError } from "../../search/queries/syntax.js";
-import { queryValuesMax, resultBytesMax } from "../../search/limits.js";
+import { format1ValuesMax, resultBytesMax } from "../../search/limits.js";
 import { clauseSql } from "./clause-sql.js";
 import type { Clause } from "./clause.js";
 import { hitsSql } from "./hits-sql.js";
@@ -106,8 +106,8 @@ function countOf(connection: Connection, clause: Clause, numberOf: FieldNumberOf
 }
 
 function rowsOf(connection: Connection, { text, parameters }: Sql): SqlValue[][] {
-  if (parameters.length > queryValuesMax) {
-    throw invalidValue(`the query has more than ${queryValuesMax} values`);
+  if (parameters.length > format1ValuesMax) {
+    throw invalidValue(`the query has more than ${format1ValuesMax} values`);
   }
   inTime();
   const statement = connection.statement(text);

@@ -39,6 +39,10 @@ export function parseSort(
   numberOf: FieldNumberOf,
 ): SortKey[] {
   return sortOptionsOf(sort).map(({ name, unmappedType: given, ...order }) => {
+    if (order.missingValue !== undefined)
+      throw invalidValue(
+        "an index in disk format 1 supports only [_first] and [_last] in [missing]",
+      );
     const unmappedType = unmappedTypeOf(given);
     const key =
       metadataKeyOf(name, indexName) ?? sortFieldOf(name, mapping, numberOf, unmappedType);

@@ -14,6 +14,8 @@ import { dataMessages } from "../../../common/net/protocol/load.js";
 import { nodeClock } from "../../library/async.js";
 import type { IndexView } from "../../library/routing/cluster-view.js";
 import { shardOf } from "../../library/routing/routing.js";
+import { runToEnd } from "../../../common/base/steps.js";
+import { visibleSourceOf } from "../requests/mapped-source.js";
 import { sourceOf, textOf } from "../../search/blocks/body.js";
 import { bulkItemsMax, itemBytes, largeTextLength } from "../limits.js";
 import { errorOfFailure, itemError } from "../requests/errors.js";
@@ -57,7 +59,7 @@ export async function getDocument(
   const encode = dataMessages.GetDocumentResponse.serialize;
   if (result.result === "missing") return encode({ found: false, doc_id: id });
   if (result.body.length > largeTextLength) await largeTurn();
-  const document = structOfSource(textOf(sourceOf(result.body)));
+  const document = structOfSource(runToEnd(visibleSourceOf(textOf(sourceOf(result.body)), index)));
   hold(document.length);
   const others = encode({ found: true, doc_id: id, version: result.version });
   return Buffer.concat([others, fieldHead(documentTag, document.length), document]);

@@ -21,6 +21,8 @@ import { requestOf, sortOfTexts } from "../requests/options.js";
 import { searchShard } from "../requests/shard-requests.js";
 import { runSliced } from "../requests/sliced.js";
 import type { WriteDeps } from "../requests/writes.js";
+import type { IndexView } from "../../library/routing/cluster-view.js";
+import { visibleSourceOf } from "../requests/mapped-source.js";
 import { structOfSource } from "./struct-writer.js";
 
 /** Of `SearchResponse.hits`, `SearchHits.hits` and `SearchHit.source`. */
@@ -83,7 +85,15 @@ async function run(
     hold,
   });
   if (result instanceof RestError) throw result;
-  return result;
+  if (index.sourceFilter === undefined) return result;
+  return { ...result, hits: await runSliced(visibleHits(result.hits, index), nodeClock) };
+}
+
+function* visibleHits(hits: readonly Hit[], index: IndexView): Steps<Hit[]> {
+  const visible: Hit[] = [];
+  for (const hit of hits)
+    visible.push({ ...hit, source: yield* visibleSourceOf(hit.source ?? "{}", index) });
+  return visible;
 }
 
 /** Returns the first hits that fit. */

@@ -41,6 +41,7 @@ import {
   type SourceFilter,
   sourceParameters,
 } from "./source-filter.js";
+import { versionKeys } from "./version-options.js";
 import {
   type Change,
   conditionOf,
@@ -54,7 +55,7 @@ export const bulkRoute: Route = {
   methods: ["POST", "PUT"],
   paths: ["/_bulk", "/:index/_bulk"],
   permission: "write_documents",
-  parameters: [...writeParameters, ...sourceParameters],
+  parameters: [...writeParameters, ...sourceParameters, "batch_size"],
   bodyBytesMax: bulkBytesMax,
   respond: bulk,
 };
@@ -70,6 +71,7 @@ const optionKeys = [
   "op_type",
   "pipeline",
   "_source",
+  ...versionKeys,
 ];
 const lineFeed = 0x0a;
 const openingBrace = 0x7b;

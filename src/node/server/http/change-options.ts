@@ -24,7 +24,9 @@ import {
 } from "../requests/options.js";
 import type { RouteRequest } from "./route.js";
 import { queryOfParameters, queryParameters } from "./search-options.js";
-import { filterOfBody } from "./source-filter.js";
+import { sharesStatistics, sortsByScore } from "./search-type.js";
+import { filterOfBody, filterOfQuery, sourceParameters, wholeSource } from "./source-filter.js";
+import { createVersionError, versionTypeOf } from "./version-options.js";
 import { writeOptionsOf } from "./write-format.js";
 
 export const changeParameters: readonly string[] = [
@@ -50,10 +52,23 @@ export const byQueryParameters: readonly string[] = [
   "search_type",
   "size",
   "sort",
+  "stats",
+  "version",
+  ...sourceParameters,
 ];
 
 /** `size` is an older name of `max_docs`. */
 const commonKeys = ["conflicts", "max_docs", "size"];
+
+/** These describe the hits of the inner search, which no response has. */
+const hitKeys = [
+  "_source",
+  "version",
+  "seq_no_primary_term",
+  "track_total_hits",
+  "track_scores",
+  "stats",
+];
 
 export interface ParsedChange extends ChangeOptions {
   /** The indices to read. */
@@ -64,9 +79,9 @@ export function byQueryOptionsOf(kind: "delete" | "update", request: RouteReques
   const { query, index: expression } = request;
   if (expression === "")
     throw invalidRequest("the index name in the path is empty; name an index, or [_all]");
-  const body = requestOf(request.body);
-  requireKeys(body, ["query", "sort", ...commonKeys]);
-  wordOf("search_type", query["search_type"], ["query_then_fetch"]);
+  const body = withoutDefaults(requestOf(request.body), { explain: false, from: 0 });
+  requireKeys(body, ["query", "sort", ...commonKeys, ...hitKeys]);
+  if (kind === "update") requireWholeSources(body, query);
   switchOf("request_cache", query["request_cache"]);
   const timeoutMs = durationMsOf(query, "search_timeout");
   const search = {
@@ -75,10 +90,18 @@ export function byQueryOptionsOf(kind: "delete" | "update", request: RouteReques
     size: batchSizeOf("scroll_size", query["scroll_size"]),
     timeoutMs: timeoutMs === Infinity ? undefined : timeoutMs,
   };
+  if (sharesStatistics(query) && sortsByScore(search.sort))
+    throw unsupported("[search_type: dfs_query_then_fetch] with a sort by [_score]");
   if (kind === "delete" && search.query === undefined) {
     throw invalidRequest("query is missing; to delete all documents, use [match_all]");
   }
   return { ...commonOptionsOf(request, body, search), effect: { kind }, expression };
+}
+
+/** OpenSearch would write only the selected fields back. */
+function requireWholeSources(body: JsonObject, query: Query): void {
+  const filter = filterOfQuery(query) ?? filterOfBody(body["_source"]) ?? wholeSource;
+  if (filter !== wholeSource) throw unsupported("[_source] in an update by query", "remove it");
 }
 
 /** In a search, `q` replaces the query of the body. Here, that could delete too much. */
@@ -111,16 +134,18 @@ export function reindexOptionsOf(request: RouteRequest): ParsedChange {
 }
 
 function copyEffectOf(source: JsonObject, given: JsonObject): Effect {
-  const defaults = { version_type: "internal", routing: "keep", pipeline: "_none" };
+  const defaults = { routing: "keep", pipeline: "_none" };
   const dest = withoutDefaults(given, defaults);
-  requireKeys(dest, ["index", "op_type"]);
+  requireKeys(dest, ["index", "op_type", "version_type"]);
   const destination = dest["index"];
   if (!isName(destination)) throw invalidRequest("[dest.index] must name an index or an alias");
   requireShortIndex(destination);
   const filter = filterOfBody(source["_source"]);
   if (filter === false) throw invalidRequest("[source._source] is false; list the fields to copy");
   const action = wordOf("dest.op_type", dest["op_type"], ["index", "create"]) ?? "index";
-  return { kind: "copy", destination, action, filter };
+  const versionType = versionTypeOf(dest["version_type"]);
+  if (versionType !== undefined && action === "create") throw createVersionError();
+  return { kind: "copy", destination, action, filter, versionType };
 }
 
 function isName(given: unknown): given is string {

@@ -9,7 +9,13 @@ import { parsedBytesOf, parsingError, requestOf } from "../requests/options.js";
 import { searchFailed, shardCountsOf } from "../requests/search-failures.js";
 import { searchShards, shardsOf } from "../requests/searches.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
-import { numberOf, queryOfParameters, queryParameters } from "./search-options.js";
+import {
+  numberOf,
+  queryOfParameters,
+  queryParameters,
+  terminatingCountOf,
+} from "./search-options.js";
+import { terminationOf } from "./search-response.js";
 import { indicesOf, requireResults, requireSyntax } from "./search-route.js";
 import { searchInPhases } from "../requests/search-phases.js";
 
@@ -19,7 +25,13 @@ export const countRoutes: readonly Route[] = [
   {
     ...reading,
     paths: ["/_count", "/:index/_count"],
-    parameters: [...selectionParameters, ...queryParameters, "preference", "min_score"],
+    parameters: [
+      ...selectionParameters,
+      ...queryParameters,
+      "preference",
+      "min_score",
+      "terminate_after",
+    ],
     respond: count,
   },
   {
@@ -36,7 +48,8 @@ async function count(request: RouteRequest, deps: RouteDeps): Promise<RouteRespo
   const indices = await indicesOf(request, deps, shardRequest);
   const found = await searchInPhases(deps, shardsOf(indices), { request: shardRequest }, request);
   requireResults(found, shardRequest, request.query);
-  return { text: JSON.stringify({ count: found.total, _shards: shardCountsOf(found) }) };
+  const body = { ...terminationOf(found, shardRequest), count: found.total };
+  return { text: JSON.stringify({ ...body, _shards: shardCountsOf(found) }) };
 }
 
 async function validate(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
@@ -73,6 +86,7 @@ function countRequestOf({ body: bytes, query, hold }: RouteRequest): ShardReques
     const request = {
       query: queryOfParameters(query) ?? body["query"],
       scoreMin: numberOf("min_score", query["min_score"]),
+      terminatesAfter: terminatingCountOf(query["terminate_after"]),
       size: 0,
       includesSources: false,
     };

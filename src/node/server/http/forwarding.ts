@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 
 import type { FastifyReply, FastifyRequest } from "fastify";
 
+import { entryPointField, entryPointText } from "../../../common/rest/entry-point.js";
 import { RestError } from "../../../common/rest/errors.js";
 import { httpBodyBytesMax } from "../../../common/rest/limits.js";
 import { changeVersionField, forWriteField } from "../../../common/rest/request-origin.js";
@@ -15,6 +16,7 @@ import { denialOf } from "../../../common/security/access/callers.js";
 import { requestBytes } from "../limits.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import { readBytes } from "./bodies.js";
+import { entryPointOf } from "./entry-point.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { onResponseEnd } from "./response-end.js";
 
@@ -62,6 +64,7 @@ export async function forward(
     if (!reply.raw.writableFinished) aborter.abort();
   });
   const headers = selected(client.headers, (name) => requestHeaders.includes(name));
+  headers[entryPointField] = entryPointText(entryPointOf(client, deps.self));
   const response = await deps.budget.holding(async (hold) => {
     hold(requestBytes);
     const body = await readBytes(client, { bytesMax: httpBodyBytesMax, hold });

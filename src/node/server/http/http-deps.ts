@@ -15,6 +15,7 @@ import type { MemoryBudget } from "../requests/memory-budget.js";
 import type { RouteDeps } from "./route.js";
 
 export interface HttpDeps extends RouteDeps, TaskDeps, Pick<AssembledNode, "barrier"> {
+  readonly self: { readonly nodeId: string; readonly advertised?: string | undefined };
   readonly access: ClientAccess;
   readonly returnedCopies: Pick<ReturnedCopies, "whyNotBack">;
   readonly forwarder: Forwarder;

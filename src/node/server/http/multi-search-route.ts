@@ -5,7 +5,7 @@ import type { Steps } from "../../../common/base/steps.js";
 import { forEachLimited } from "../../../common/host/for-each-limited.js";
 import { illegalArgument, invalidRequest, RestError } from "../../../common/rest/errors.js";
 import { selectionParameters } from "../../../common/rest/index-expressions.js";
-import { listOf } from "../../search/queries/syntax.js";
+import { listOf, withoutDefaults } from "../../search/queries/syntax.js";
 import { itemBytes, multiSearchItemsMax, multiSearchRunningCountMax } from "../limits.js";
 import { responseBytesMax, textBytesPerCharacter } from "../limits.js";
 import { itemError } from "../requests/errors.js";
@@ -108,7 +108,7 @@ function* itemsOf(request: RouteRequest): Steps<Item[]> {
 
 function itemOf(request: RouteRequest, head: Buffer, body: Buffer): Item {
   request.hold(itemBytes + parsedBytesOf(head) + parsedBytesOf(body));
-  const given = requestOf(head);
+  const given = withoutDefaults(requestOf(head), { routing: null });
   requireKeys(given, ["index", "indices", ...sharedOptions], illegalArgument);
   const query: Record<string, string> = { ...request.query };
   for (const [key, value] of Object.entries(given)) {

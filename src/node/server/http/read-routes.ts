@@ -26,6 +26,7 @@ import {
 } from "../limits.js";
 import { withoutDefaults } from "../../search/queries/syntax.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "../requests/errors.js";
+import { withMappedFilter } from "../requests/mapped-source.js";
 import type { Hold } from "../requests/memory-budget.js";
 import { runSliced } from "../requests/sliced.js";
 import { errorBodyOf } from "./errors.js";
@@ -56,6 +57,7 @@ import {
   wholeSource,
 } from "./source-filter.js";
 import { storedFieldsOf, storedNamesOf } from "./stored-fields.js";
+import { versionKeys, versionTypeOf } from "./version-options.js";
 
 /** Each read is current and uses the primary, so the last three have nothing to change. */
 const parameters = [...sourceParameters, "realtime", "refresh", "preference"];
@@ -65,14 +67,14 @@ export const readRoutes: readonly Route[] = [
     methods: ["GET"],
     paths: ["/:index/_doc/:id"],
     permission: "read_documents",
-    parameters: [...parameters, "stored_fields", "version"],
+    parameters: [...parameters, "stored_fields", ...versionKeys],
     respond: get,
   },
   {
     methods: ["GET"],
     paths: ["/:index/_source/:id"],
     permission: "read_documents",
-    parameters: [...parameters, "version"],
+    parameters: [...parameters, ...versionKeys],
     respond: getSource,
   },
   {
@@ -127,7 +129,7 @@ async function getSource(request: RouteRequest, deps: RouteDeps): Promise<RouteR
     const reason = `Document not found [${index.name}]/[${request.id}]`;
     throw new RestError(404, "resource_not_found_exception", reason);
   }
-  const steps = selection.filter(sourceTextOf(result.body));
+  const steps = withMappedFilter<never>(selection.filter, index)(sourceTextOf(result.body));
   return { text: await runSliced(steps, deps.clock, isLargeWork(selection, result)) };
 }
 
@@ -142,7 +144,9 @@ async function readOne(
   { id, query, hold }: RouteRequest,
   { router }: RouteDeps,
 ): Promise<ReadResult> {
-  const version = countOf("version", query["version"]);
+  // For a read, all types of versions require an equal one.
+  versionTypeOf(query["version_type"]);
+  const version = query["version"] === "-3" ? undefined : countOf("version", query["version"]);
   const [first] = await router.read(index.name, [id], { onBytes: hold });
   const result = assertDefined(first, "the read has a result");
   if ("reason" in result) throw errorOfFailure(result, index);
@@ -274,7 +278,8 @@ function* documentText(
   if (result.result !== "found") return JSON.stringify({ ...names, found: false });
   const { version, sequence, term, body } = result;
   const fields = { ...names, _version: version, _seq_no: sequence, _primary_term: term };
-  const source = filter === false ? undefined : yield* filter(sourceTextOf(body));
+  const select = withMappedFilter(filter, index);
+  const source = select === false ? undefined : yield* select(sourceTextOf(body));
   const stored = mapping && (yield* storedFieldsOf(sourceTextOf(body), storedNames, mapping));
   return withRawMember({ ...fields, found: true, fields: stored }, "_source", source);
 }

@@ -10,7 +10,7 @@ import { timeoutError } from "../../search/queries/syntax.js";
 import { largeTextLength, searchMsMax } from "../limits.js";
 import { BestHits } from "../requests/best-hits.js";
 import type { Hold } from "../requests/memory-budget.js";
-import type { Found, SearchDeps } from "../requests/searches.js";
+import type { Found } from "../requests/searches.js";
 import type { ShardHits } from "../requests/shard-requests.js";
 import { runSliced } from "../requests/sliced.js";
 import { SortFields } from "../requests/sort-fields.js";
@@ -27,7 +27,9 @@ export function withAggregationLimits(options: SearchOptions, { view }: RouteDep
   if (shardRequest.aggregations === undefined) return options;
   const bucketsCountMax = Number(view.settings["search.max_buckets"] ?? defaultBucketsCountMax);
   const aggregations = { ...shardRequest.aggregations, bucketsCountMax };
-  const hasOnlyAggregations = shardRequest.size === 0 && shardRequest.postFilter === undefined;
+  const hasOnlyAggregations =
+    shardRequest.size === 0 &&
+    (shardRequest.postFilter ?? shardRequest.terminatesAfter) === undefined;
   const acceptsSlices = hasOnlyAggregations && options.aggregations?.tree.isDivisible;
   return {
     ...options,
@@ -40,8 +42,9 @@ export async function aggregationsTextOf(
   { summaries = [] }: Pick<Found, "summaries">,
   { aggregations, shardRequest }: SearchOptions,
   hold: Hold,
-  { clock }: Pick<SearchDeps, "clock">,
+  deps: Pick<RouteDeps, "clock" | "view">,
 ): Promise<string | undefined> {
+  const { clock } = deps;
   if (aggregations === undefined || summaries.length === 0) return undefined;
   const length = summaries.reduce((sum, text) => sum + text.length, 0);
   const endMs = clock.monotonicMs() + searchMsMax;
@@ -50,7 +53,7 @@ export async function aggregationsTextOf(
     bucketsCountMax: shardRequest.aggregations?.bucketsCountMax ?? defaultBucketsCountMax,
     hasTypedKeys: aggregations.hasTypedKeys,
     mergeHits: (at, texts) =>
-      hitsOf(texts, assertDefined(aggregations.hits[at], "hits are listed")),
+      hitsOf(texts, assertDefined(aggregations.hits[at], "hits are listed"), deps),
     check(addedBytes) {
       hold(memoryFactor * addedBytes);
       if (clock.monotonicMs() < endMs) return;
@@ -64,21 +67,27 @@ export async function aggregationsTextOf(
   return runSliced(steps(), clock, length > largeTextLength);
 }
 
-function* hitsOf(texts: readonly string[], options: SearchOptions): Steps<object> {
+function* hitsOf(
+  texts: readonly string[],
+  options: SearchOptions,
+  deps: Pick<RouteDeps, "view">,
+): Steps<object> {
   // The search already holds the memory for these hits.
   const best = new BestHits(options.shardRequest.size, () => undefined);
   const sortFields = new SortFields();
   let total = 0;
+  let scoreMax: number | undefined;
   for (const [shardRank, text] of texts.entries()) {
     const found = (yield* parseJsonSteps(text)) as ShardHits & { readonly indexName: string };
     const error = sortFields.add(found.indexName, found.order ?? []);
     if (error !== undefined) throw error;
     total += found.total;
+    if (typeof found.scoreMax === "number") scoreMax = Math.max(found.scoreMax, scoreMax ?? 0);
     best.add(found, { indexName: found.indexName, shardRank });
   }
   if (sortFields.error !== undefined) throw sortFields.error;
   const hits = best.inOrder(sortFields.order);
-  const page = yield* hitTexts(hits.slice(options.from), options);
-  const head = hitsHeadOf({ total, hits, shardsCount: 1 }, options);
+  const page = yield* hitTexts(hits.slice(options.from), options, deps);
+  const head = hitsHeadOf({ total, hits, scoreMax, shardsCount: 1 }, options);
   return { ...head, hits: yield* parseJsonSteps(`[${page.join()}]`) };
 }

@@ -18,6 +18,7 @@ import {
   switchOf,
   wordOf,
 } from "../requests/options.js";
+import { sharesStatistics } from "./search-type.js";
 import {
   filterOfBody,
   filterOfQuery,
@@ -37,6 +38,10 @@ const sharedKeys = [
   "stored_fields",
   "docvalue_fields",
   "include_named_queries_score",
+  "track_scores",
+  "terminate_after",
+  "explain",
+  "stats",
 ];
 
 const bodyKeys = [
@@ -54,6 +59,8 @@ const bodyKeys = [
   "aggs",
   "aggregations",
 ];
+
+const unsupportedLists = ["script_fields", "ext", "rescore", "suggest", "derived"];
 
 /** The options of `query_string`, by the name of their parameter. */
 const queryStringKeys = {
@@ -75,6 +82,8 @@ export const tuningParameters: readonly string[] = [
   "batched_reduce_size",
   "ccs_minimize_roundtrips",
   "pre_filter_shard_size",
+  "cancel_after_time_interval",
+  "phase_took",
 ];
 
 export const searchParameters: readonly string[] = [
@@ -86,6 +95,9 @@ export const searchParameters: readonly string[] = [
   "typed_keys",
   "rest_total_hits_as_int",
   "search_type",
+  "search_pipeline",
+  "verbose_pipeline",
+  "unfiltered_source",
   "allow_partial_search_results",
   ...tuningParameters,
 ];
@@ -101,6 +113,8 @@ export interface SearchOptions {
   readonly shardRequest: ShardRequest;
   readonly from: number;
   readonly filter: SourceFilter;
+  /** True if the hits include the fields that their mapping excludes from `_source`. */
+  readonly hasWholeSources: boolean;
   /** A higher total is reported as a lower bound. Undefined if the response has no total. */
   readonly trackedCount: number | undefined;
   readonly isTotalNumber: boolean;
@@ -124,8 +138,7 @@ export function searchOptionsOf(input: SearchInput): SearchOptions {
   const { query } = input;
   const body = supportedPartOf(input.body);
   const given: JsonObject = { ...body, ...query };
-  wordOf("search_type", query["search_type"], ["query_then_fetch"]);
-  for (const name of ["allow_partial_search_results", "request_cache"]) switchOf(name, query[name]);
+  requireNeutral(given, query);
   const from = countOf("from", query["from"]) ?? countInBodyOf("from", body["from"]) ?? 0;
   const size = countOf("size", query["size"]) ?? countInBodyOf("size", body["size"]) ?? 10;
   const searchAfter = searchAfterOf(body["search_after"]);
@@ -137,6 +150,7 @@ export function searchOptionsOf(input: SearchInput): SearchOptions {
   const { filter, hasIds, details } = hitPartsOf({ body, query });
   const { trackedCount, isTotalNumber } = totalOptionsOf(given);
   const isSortedByScore = sort.length === 0 || (sort.length === 1 && isBestFirst(sort[0]));
+  const tracksScores = switchOf("track_scores", given["track_scores"]) === true;
   const aggregations = aggregationOptionsOf(input);
   return {
     shardRequest: {
@@ -152,12 +166,15 @@ export function searchOptionsOf(input: SearchInput): SearchOptions {
       includesSources: filter !== false,
       totalMax: totalMaxOf(trackedCount, isTotalNumber),
       timeoutMs: timeoutMsOf(given["timeout"]),
+      tracksScores: (tracksScores && !isSortedByScore && size > 0) || undefined,
+      terminatesAfter: terminatingCountOf(given["terminate_after"]),
     },
     input,
     aggregations,
     boosts: boostsOf(body["indices_boost"]),
     from,
     filter,
+    hasWholeSources: switchOf("unfiltered_source", query["unfiltered_source"]) === true,
     hasIds,
     isTotalNumber,
     isSortedByScore,
@@ -218,14 +235,35 @@ export function requireAnyCopy(preference = ""): void {
   throw unsupported(`the preference [${preview(preference)}]`);
 }
 
+/** 0 means no limit. @throws RestError */
+export function terminatingCountOf(given: unknown): number | undefined {
+  return countOf("terminate_after", given) || undefined;
+}
+
 /** Some clients always send these unsupported options, with values that have no effect. */
 function supportedPartOf(given: JsonObject): JsonObject {
-  const defaults = { explain: false, profile: false, track_scores: false };
-  const { script_fields: scripts = {}, ...body } = withoutDefaults(given, defaults);
-  if (!isJsonObject(scripts) || Object.keys(scripts).length > 0)
-    throw unsupported("[script_fields]");
+  const defaults = { profile: false, verbose_pipeline: false, search_pipeline: "_none" };
+  const members = Object.entries(
+    withoutDefaults(withoutDefaults(given, defaults), { profile: "false" }),
+  ).filter(([key, value]) => !unsupportedLists.includes(key) || !isEmpty(value));
+  const body = Object.fromEntries(members);
+  if ("script_fields" in body) throw unsupported("[script_fields]");
   requireKeys(body, bodyKeys);
   return body;
+}
+
+function isEmpty(value: unknown): boolean {
+  return typeof value === "object" && value !== null && Object.keys(value).length === 0;
+}
+
+/** Checks the options that are supported only with values that change no result. */
+function requireNeutral(given: JsonObject, query: Query): void {
+  sharesStatistics(query);
+  for (const name of ["allow_partial_search_results", "request_cache"]) switchOf(name, query[name]);
+  durationMsOf(query, "cancel_after_time_interval");
+  wordOf("search_pipeline", query["search_pipeline"], ["_none"]);
+  for (const name of ["explain", "phase_took", "verbose_pipeline"])
+    if (switchOf(name, given[name]) === true) throw unsupported(`[${name}]`);
 }
 
 function requireScrollable(given: JsonObject, from: number, size: number): void {
@@ -234,6 +272,8 @@ function requireScrollable(given: JsonObject, from: number, size: number): void 
     from > 0 && "using [from] is not allowed",
     size === 0 && "[size] cannot be [0]",
     given["search_after"] !== undefined && "[search_after] cannot be used",
+    terminatingCountOf(given["terminate_after"]) !== undefined &&
+      "[terminate_after] cannot be used",
     given["pit"] !== undefined && "using [point in time] is not allowed",
     given["request_cache"] === "true" && "[request_cache] cannot be used",
     total !== undefined &&

@@ -21,6 +21,7 @@ import { keepAliveMsOf, ownerOf } from "./scroll-options.js";
 import { aggregationsTextOf, withAggregationLimits } from "./search-aggregations.js";
 import { type SearchOptions, searchOptionsOf, searchParameters } from "./search-options.js";
 import { searchResponseOf } from "./search-response.js";
+import { requireSearchType } from "./search-type.js";
 import { searchInPhases } from "../requests/search-phases.js";
 import { MissingInnerError } from "../../search/aggregations/core/buckets.js";
 
@@ -80,6 +81,8 @@ async function findInIndices(
   const named = await indicesOf(request, deps, shardRequest);
   const boosts = await boostsOf(options, deps);
   const indices = named.map((one) => ({ ...one, boost: boosts.get(one.index.name) }));
+  const shardsCount = named.reduce((sum, { index }) => sum + index.shardsCount, 0);
+  requireSearchType(input.query, shardRequest, shardsCount);
   if (keepAliveMs === undefined) {
     const found = await searchInPhases(
       deps,
@@ -123,6 +126,7 @@ async function findInPoint(
     ...shard,
     members: { ...shard.members, boost: boosts.get(shard.index.name) },
   }));
+  requireSearchType(options.input.query, options.shardRequest, shards.length);
   return { found: await searchPoints(deps, shards, options.shardRequest, request), pit_id: id };
 }
 

@@ -8,7 +8,7 @@ import { requestedFieldsMax } from "../../search/details/limits.js";
 import type { Mapping } from "../../search/fields/mapping.js";
 import { none } from "../../search/queries/clause.js";
 import { RequestError } from "../../search/request-error.js";
-import { selectorOf } from "./source-filter.js";
+import { selectorOf } from "../requests/mapped-source.js";
 
 /** The main thread converts the values in one step. This allows about 50,000 of them. */
 const checksCountMax = 600;
@@ -33,7 +33,7 @@ export function* storedFieldsOf(
   if (storedFields.length === 0) return undefined;
   const paths = [...storedFields, ...mapping.copied.map(({ name }) => name)];
   const roots = paths.flatMap((path) => path.split(".", 1));
-  const body = bodyOf(Buffer.from(yield* selectorOf(roots, [])(source)));
+  const body = bodyOf(Buffer.from(yield* selectorOf({ includes: roots, excludes: [] })(source)));
   let checksCount = 0;
   const check = (): void => {
     if (++checksCount <= checksCountMax) return;

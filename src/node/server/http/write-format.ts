@@ -16,6 +16,7 @@ import type { WriteOptions, Written } from "../requests/writes.js";
 import { type countOf, objectSteps, requireKeys, wordOf } from "../requests/options.js";
 import { type RouteRequest, withRawMember } from "./route.js";
 import { filterOfBody, type SourceFilter } from "./source-filter.js";
+import { versionOf } from "./version-options.js";
 
 /** A write without its target and its condition. */
 export type Change = Pick<Operation, "action" | "source" | "hasNewId"> & UpdateOptions;
@@ -42,18 +43,22 @@ export function requireNoPipeline({ pipeline = "_none" }: JsonObject): void {
   throw unsupported("the parameter [pipeline]", "change the documents before you send them");
 }
 
-/** Reads `if_seq_no` and `if_primary_term`. @throws RestError */
+/** Reads `if_seq_no`, `if_primary_term`, `version` and `version_type`. @throws RestError */
 export function conditionOf(
-  { action, upsert }: Pick<Change, "action" | "upsert">,
+  change: Pick<Change, "action" | "upsert" | "hasNewId">,
   options: JsonObject,
   parse: typeof countOf,
-): Pick<Operation, "expected"> {
-  const sequence = parse("if_seq_no", options["if_seq_no"]);
+): Pick<Operation, "expected" | "version"> {
+  const { action, upsert } = change;
+  const version = versionOf(change, options);
+  // In OpenSearch, -2 means no sequence number.
+  const isUnset = options["if_seq_no"] === -2 || options["if_seq_no"] === "-2";
+  const sequence = isUnset ? undefined : parse("if_seq_no", options["if_seq_no"]);
   const term = parse("if_primary_term", options["if_primary_term"]) ?? 0;
   // The primary merges an update in one step, so it never needs a retry.
   const retriesCount = parse("retry_on_conflict", options["retry_on_conflict"]) ?? 0;
   if (sequence === undefined) {
-    if (term === 0) return {};
+    if (term === 0) return version ?? {};
     throw invalidRequest(`ifSeqNo is unassigned, but primary term is [${term}]`);
   }
   if (term === 0) throw invalidRequest("ifSeqNo is set, but primary term is [0]");

@@ -7,10 +7,11 @@ import { applyWrites, newDocumentId } from "../requests/writes.js";
 import { countOf, requiredBody, switchOf, wordOf } from "../requests/options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { filterOfQuery, sourceParameters } from "./source-filter.js";
+import { versionKeys } from "./version-options.js";
 import { type Change, conditionOf, requireShortId, statusOf, updateOf } from "./write-format.js";
 import { writeOptionsOf, writeParameters, writtenText } from "./write-format.js";
 
-const parameters = [...writeParameters, "if_seq_no", "if_primary_term"];
+const parameters = [...writeParameters, "if_seq_no", "if_primary_term", ...versionKeys];
 
 export const writeRoutes: readonly Route[] = [
   {

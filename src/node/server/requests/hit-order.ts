@@ -51,7 +51,7 @@ export function inOrder<Found extends Hit>(
   }));
 }
 
-function compareValues(one: SortValue, other: SortValue, key: SortOrder): number {
+export function compareValues(one: SortValue, other: SortValue, key: SortOrder): number {
   if (one === null || other === null) {
     const nullsLast = Number(one === null) - Number(other === null);
     return key.isMissingFirst ? -nullsLast : nullsLast;

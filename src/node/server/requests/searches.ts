@@ -65,6 +65,10 @@ export interface Found {
   readonly hits: readonly FoundHit[];
   /** The aggregations of each shard. */
   readonly summaries?: readonly string[];
+  /** Only with `track_scores`, and a match. */
+  readonly scoreMax?: number | undefined;
+  /** Only with `terminate_after`. */
+  readonly isTerminated?: boolean | undefined;
 }
 
 export function shardsOf(
@@ -100,7 +104,7 @@ export async function searchShards(
     const result =
       windowErrorOf(shard.index, request.size) ??
       formatErrorOf(shard, request) ??
-      (await send(shard));
+      obeying(request, await send(shard));
     // Holding nothing throws if the request has ended meanwhile, so no further shard is searched.
     hold(0);
     if (result instanceof RestError && result.statusCode === 429) return result;
@@ -131,9 +135,9 @@ export async function searchShards(
   } finally {
     signal?.removeEventListener("abort", cancel);
   }
-  const areAfterMissing = results.sortFields.correctionOf(request);
-  if (areAfterMissing === undefined) return results.found();
-  return searchShards(deps, shards, { ...request, areAfterMissing }, scope);
+  const correction = results.sortFields.correctionOf(request);
+  if (correction === undefined) return results.found();
+  return searchShards(deps, shards, { ...request, ...correction }, scope);
 }
 
 type RankedShard = readonly [shardRank: number, shard: SearchedShard];
@@ -148,6 +152,8 @@ class ShardResults {
   readonly #failures: (ShardFailure | undefined)[] = [];
   readonly #totals: number[];
   readonly #searchedNames = new Set<string>();
+  #scoreMax: number | undefined;
+  #isTerminated = false;
 
   constructor(shards: readonly SearchedShard[], { size }: ShardRequest, hold: Hold) {
     this.#shards = shards;
@@ -168,9 +174,15 @@ class ShardResults {
     if (hits?.lacksInner === true) this.deferred.push([shardRank, shard]);
     else if (hits !== undefined) {
       this.#totals[shardRank] = hits.total;
-      if (hits.isEmpty !== true) this.#searchedNames.add(indexName);
+      this.#note(indexName, hits);
       this.best.add(hits, { indexName, shardRank });
     }
+  }
+
+  #note(indexName: string, { isEmpty, isTerminated, scoreMax }: ShardHits): void {
+    if (isEmpty !== true) this.#searchedNames.add(indexName);
+    this.#isTerminated ||= isTerminated === true;
+    if (typeof scoreMax === "number") this.#scoreMax = Math.max(scoreMax, this.#scoreMax ?? 0);
   }
 
   found(): Found {
@@ -186,6 +198,8 @@ class ShardResults {
       isRejected: total + best.hits.length === 0 && areAllRejecting(this.#searchedNames, failures),
       total,
       shardTotals: this.#totals,
+      scoreMax: this.#scoreMax,
+      isTerminated: this.#isTerminated,
       summaries: this.summaries.all,
       hits: best.inOrder(sortFields.order),
     };
@@ -274,6 +288,17 @@ function windowErrorOf({ settings }: IndexView, size: number): RestError | undef
   );
 }
 
+/** A node of release 0.7 ignores these members, which shows in its result. */
+function obeying(request: ShardRequest, result: ShardHits | RestError): ShardHits | RestError {
+  if (result instanceof RestError) return result;
+  const name = [
+    request.tracksScores === true && result.scoreMax === undefined && "track_scores",
+    request.terminatesAfter !== undefined && result.isTerminated === undefined && "terminate_after",
+  ].find((one) => one !== false);
+  if (name === undefined) return result;
+  return illegalArgument(`the node of this shard does not know [${name}]; upgrade all data nodes`);
+}
+
 /** A node of release 0.6 would ignore these members. */
 function formatErrorOf(
   { index, members }: SearchedShard,
@@ -284,6 +309,8 @@ function formatErrorOf(
     aggs: request.aggregations,
     post_filter: request.postFilter,
     min_score: request.scoreMin,
+    track_scores: request.tracksScores,
+    terminate_after: request.terminatesAfter,
     indices_boost: members.boost,
     fields: request.details?.fields,
     docvalue_fields: request.details?.docvalueFields,

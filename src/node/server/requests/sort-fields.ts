@@ -1,8 +1,9 @@
 /** Checks the sorted fields across all shards of a search, including the shards without hits. */
 import { RestError } from "../../../common/rest/errors.js";
-import type { ShardRequest, SortOrder } from "../../search/queries/messages.js";
+import type { ShardRequest, SortOrder, SortValue } from "../../search/queries/messages.js";
 import { seemsMissing } from "../../search/queries/sort-keys.js";
 import { unknownSortText } from "../../search/queries/sort-syntax.js";
+import { compareValues } from "./hit-order.js";
 
 export class SortFields {
   /** Each key is from a shard that has the field, if there is one. */
@@ -34,18 +35,28 @@ export class SortFields {
   }
 
   /**
-   * Returns `areAfterMissing` if a shard without a field has misread `search_after`. For example,
+   * Returns the members for a second attempt if a shard without a field has misread `search_after`. For example,
    * 2147483647 stands for a missing integer, but is an ordinary long.
    */
-  correctionOf({ searchAfter, areAfterMissing }: ShardRequest): boolean[] | undefined {
+  correctionOf({ searchAfter, areAfterMissing }: ShardRequest): Partial<ShardRequest> | undefined {
     if (!Array.isArray(searchAfter) || areAfterMissing !== undefined) return undefined;
+    const values = searchAfter as readonly SortValue[];
+    const sides = this.order.map((key, at) =>
+      key.hasGivenMissing === true
+        ? compareValues(key.missing ?? null, values[at] ?? null, key)
+        : undefined,
+    );
     const actual = this.order.map(({ missing }, at) => {
-      const value: unknown = searchAfter[at];
+      const value = values[at];
+      if (sides[at] !== undefined) return sides[at] === 0;
       if (missing === undefined) return seemsMissing(value);
       return missing === null ? value === null : Number(String(value)) === Number(String(missing));
     });
-    return [...this.#unknown].some((at) => actual[at] !== seemsMissing(searchAfter[at]))
-      ? actual
+    const areMissingPassed = sides.map((side = 0) => side < 0);
+    const isMisread = (at: number): boolean =>
+      areMissingPassed[at] === true || actual[at] !== seemsMissing(values[at]);
+    return [...this.#unknown].some(isMisread)
+      ? { areAfterMissing: actual, areMissingPassed }
       : undefined;
   }
 

@@ -13,6 +13,7 @@ import { createdIndicesCountMax, followedRolloversCountMax, sourceBytesMax } fro
 import { ownSizing } from "../sizing.js";
 import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
 import type { CreateIndex, IndexNames } from "./index-names.js";
+import { withMappedFilter } from "./mapped-source.js";
 import { exceedsMemory, type Hold } from "./memory-budget.js";
 import { forEachSliced } from "./sliced.js";
 import { isStaged, type StagedIndex, type StagedOutcome } from "./staged-writer.js";
@@ -168,16 +169,23 @@ function memoryErrorOf({ source, upsert }: Write): RestError | undefined {
 
 function writeGroup(
   { router }: WriteDeps,
-  { index: { name, shardsCount }, writes }: Group,
+  { index: view, writes }: Group,
   { waitMs, hold }: WriteOptions,
   scope: RequestScope,
 ): Promise<StagedOutcome[]> {
+  const { name, shardsCount } = view;
   const index: StagedIndex = {
     shardsCount,
     write: (operations) => router.write(name, operations, waitMs, scope),
     read: (ids, onBytes) => router.read(name, ids, { waitMs, scope, onBytes }),
   };
-  return writes.some(isStaged) ? new StagedWriter(index, hold).apply(writes) : index.write(writes);
+  if (!writes.some(isStaged)) return index.write(writes);
+  const filtered = writes.map((write) =>
+    write.selectSource === undefined
+      ? write
+      : { ...write, selectSource: withMappedFilter<never>(write.selectSource, view) },
+  );
+  return new StagedWriter(index, hold).apply(filtered);
 }
 
 /** Returns the refused writes whose name now has another write index. */
@@ -207,10 +215,11 @@ async function targetsOf(
   writes: readonly Write[],
   find: (name: string, mayCreate: boolean) => Promise<IndexView>,
 ): Promise<ReadonlyMap<string, Target | RestError>> {
-  // As in OpenSearch, deletions alone create no index.
+  // As in OpenSearch, deletions alone create no index, unless their version must be kept.
   const creates = new Map<string, boolean>();
-  for (const { index, action, error } of writes) {
-    if (error === undefined) creates.set(index, creates.get(index) === true || action !== "delete");
+  for (const { index, action, error, version } of writes) {
+    const isStored = action !== "delete" || version !== undefined;
+    if (error === undefined) creates.set(index, creates.get(index) === true || isStored);
   }
   const targets = new Map<string, Target | RestError>();
   // Without a master, each missing index would wait for one again.
@@ -253,9 +262,13 @@ function resultOf(
 }
 
 function conflictText(
-  { action, expected }: Write,
+  { action, expected, version: given }: Write,
   { sequence, term, version }: Pick<Written, "sequence" | "term" | "version">,
 ): string {
+  if (given !== undefined) {
+    const relation = given.type === "external" ? "higher or equal to" : "higher than";
+    return `version conflict, current version [${version}] is ${relation} the one provided [${given.value}]`;
+  }
   if (expected === undefined && (action === "update" || action === "upsert")) {
     return "version conflict, other requests keep changing the document; repeat the update";
   }
@@ -263,7 +276,7 @@ function conflictText(
     return `version conflict, document already exists (current version [${version}])`;
   }
   const found =
-    version === 0
+    term === 0
       ? "but no document was found"
       : `current document has seqNo [${sequence}] and primary term [${term}]`;
   return `version conflict, required seqNo [${expected.sequence}], primary term [${expected.term}]. ${found}`;

@@ -12,6 +12,7 @@ import { bodyOf, parsedSourceOf, textOf } from "../../search/blocks/body.js";
 import { Inspection } from "../../search/fields/inspection.js";
 import { requireTimestamp } from "../../search/fields/timestamp.js";
 import { invalidValue, mapperError, RequestError } from "../../search/request-error.js";
+import { writeProblemOf } from "../../search/fields/missing-features.js";
 import { bodyOf as format1BodyOf } from "../format-1/body.js";
 import { treatmentsOf } from "../format-1/treatments.js";
 import { sourceBytesMax, sourceLevelsMax } from "../limits.js";
@@ -115,13 +116,4 @@ function isSame(one: unknown, other: unknown): boolean {
   if (!isJsonNumber(one) || !isJsonNumber(other)) return false;
   const formOf = (text: string): string => `${/[.e]/i.test(text)} ${String(plainNumberOf(text))}`;
   return formOf(String(one)) === formOf(String(other));
-}
-
-/** Names the part of a mapping that no write could obey. */
-function writeProblemOf({ _routing: routing, _source: source }: JsonObject): string | undefined {
-  if (isJsonObject(routing) && routing["required"] === true) return "[_routing.required]";
-  if (!isJsonObject(source)) return undefined;
-  if (source["enabled"] === false) return "[_source.enabled: false]";
-  const filter = ["includes", "excludes"].find((key) => [source[key] ?? []].flat().length > 0);
-  return filter === undefined ? undefined : `[_source.${filter}]`;
 }

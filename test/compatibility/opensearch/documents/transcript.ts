@@ -7,13 +7,14 @@ import { createIndices, deleteIndices, refresh } from "./indices.js";
 import { runSequence } from "./sequence.js";
 
 /** The requests in requests.txt or requests-PART.txt, or the seed of a random sequence. */
-export type Part = "listed" | "details" | "snapshots" | "streams" | number;
+export type Part = "listed" | "details" | "programs" | "snapshots" | "streams" | number;
 
 /** These parts also run on indices in format 1. */
 export const recordedParts: readonly Part[] = ["listed", 1, 2];
 export const allRecordedParts: readonly Part[] = [
   ...recordedParts,
   "details",
+  "programs",
   "snapshots",
   "streams",
 ];

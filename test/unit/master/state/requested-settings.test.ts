@@ -30,10 +30,10 @@ import {
   creationBlock,
   shardLimitProblem,
 } from "../../../../src/master/state/settings/protections.js";
+import { settingFamilies } from "../../../../src/common/model/setting-families.js";
 import {
   clusterSettings,
   indexSettings,
-  settingFamilies,
   settingValue,
   type OwnedSetting,
 } from "../../../../src/common/model/settings-table.js";
@@ -70,6 +70,8 @@ function goesBy(state: ClusterState): string {
       massLossDelayMs(state.settings),
       settingValue(state.settings, clusterSettings.lifecycleEnabled),
       settingValue(state.settings, clusterSettings.lateDeleteDelay),
+      settingValue(state.settings, clusterSettings.reportedVersion),
+      settingValue(state.settings, clusterSettings.reportsVersion7),
       settingValue(settings.custom, indexSettings.rolloverSkip),
       rolloverAliasOf(state, index),
       delaysEndMs({ ...state, coordinationCallAtMs: 1 }),
@@ -135,7 +137,7 @@ describe("validation of settings", () => {
   it("every accepted setting has an effect or causes a 'no effect' warning", () => {
     const accepted = new Set<string>();
     for (const { scope, row } of rows) {
-      for (const value of texts) {
+      for (const value of [...texts, "2.19.0"]) {
         const outcome = give(scope, row.key, value);
         if (outcome.refused) continue;
         accepted.add(row.key);
@@ -228,7 +230,7 @@ describe("docs/settings.md", () => {
     const page = readFileSync(new URL("../../../../docs/settings.md", import.meta.url), "utf8");
     const documented = page
       .split("\n")
-      .filter((line) => /^\| `(action|cluster|index|plugins)\./.test(line))
+      .filter((line) => /^\| `(action|cluster|compatibility|index|plugins)\./.test(line))
       .map((line) =>
         line
           .split(/(?<!\\)\|/)

@@ -28,3 +28,27 @@ it("applies a chunked state snapshot only after its last chunk has arrived", asy
   await state.follow(watch, silentLogger, stopping.signal);
   expect(knownCounts).toEqual([...events.slice(1).map(() => 0), names.length]);
 });
+
+it("reads the whole state again after a reload, but not from a master that lags", async () => {
+  const plane = new FakeControlPlane(new VirtualClock());
+  plane.accept(indexCreate("a"));
+  const older = plane.state;
+  plane.accept(indexCreate("b"));
+  const states = [plane.state, older, plane.state, plane.state];
+  const [state, stopping] = [new StateWatch(nodeClock), new AbortController()];
+  const requests: [fromVersion: number, indicesCount: number][] = [];
+  const watch: Watch = async function* ({ from_version: version }) {
+    const count = requests.push([version, state.view.indices.size]);
+    for (const bytes of snapshotEvents(states[count - 1] ?? older))
+      if (bytes) yield await Promise.resolve(messages.ClusterStateEvent.deserialize(bytes));
+    if (count === 1) state.reload();
+    if (count === states.length) stopping.abort();
+  };
+  await state.follow(watch, silentLogger, stopping.signal);
+  expect(requests).toEqual([
+    [0, 0],
+    [0, 2],
+    [0, 2],
+    [plane.state.version, 2],
+  ]);
+});

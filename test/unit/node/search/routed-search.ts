@@ -17,7 +17,12 @@ export async function respondThrough(
     filter: noFilter,
   }));
   const names = { forSearch: () => Promise.resolve(indices) };
-  const deps: unknown = { router, names, clock: nodeClock, view: { settings: {} } };
+  const deps: unknown = {
+    router,
+    names,
+    clock: nodeClock,
+    view: { settings: {}, indices: new Map() },
+  };
   const request: Partial<RouteRequest> = {
     index: "*",
     query: {},

@@ -124,7 +124,10 @@ describe.each([1, 2])("a search in format %i", (format) => {
       [nested(21), "more than 20 levels"],
       [{ bool: { should: wide(format === 1 ? 501 : 1024) } }, "too_many_clauses"],
       [{ match: { other: "a ".repeat(1025) } }, "too_many_clauses"],
-      [{ ids: { values: Array.from({ length: 200_000 }, () => "a") } }, "more than 30000 values"],
+      [
+        { ids: { values: Array.from({ length: 200_000 }, () => "a") } },
+        `more than ${format === 1 ? 30_000 : 2 ** 17} values`,
+      ],
     ];
     if (format === 1)
       cases.push(

@@ -5,6 +5,7 @@ import type { FieldMapping as _quidditch_master_FieldMapping, FieldMapping__Outp
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from '../../google/protobuf/Timestamp.js';
 import type { AliasOptions as _quidditch_master_AliasOptions, AliasOptions__Output as _quidditch_master_AliasOptions__Output } from '../../quidditch/master/AliasOptions.js';
 import type { IndexStream as _quidditch_master_IndexStream, IndexStream__Output as _quidditch_master_IndexStream__Output } from '../../quidditch/master/IndexStream.js';
+import type { SourceFilter as _quidditch_master_SourceFilter, SourceFilter__Output as _quidditch_master_SourceFilter__Output } from '../../quidditch/master/SourceFilter.js';
 import type { Long } from '@grpc/proto-loader';
 
 // Original file: proto/master.proto
@@ -45,6 +46,7 @@ export interface IndexMetadata {
   'created_disk_format'?: (number);
   'declared_version'?: (number | string | Long);
   'stream'?: (_quidditch_master_IndexStream | null);
+  'source_filter'?: (_quidditch_master_SourceFilter | null);
   '_disk_format'?: "disk_format";
   '_created_disk_format'?: "created_disk_format";
   '_declared_version'?: "declared_version";
@@ -64,6 +66,7 @@ export interface IndexMetadata__Output {
   'created_disk_format'?: (number);
   'declared_version'?: (number);
   'stream': (_quidditch_master_IndexStream__Output | null);
+  'source_filter': (_quidditch_master_SourceFilter__Output | null);
   '_disk_format'?: "disk_format";
   '_created_disk_format'?: "created_disk_format";
   '_declared_version'?: "declared_version";

@@ -13,9 +13,11 @@ export interface RegisterNodeRequest {
   'process_uuid'?: (string);
   'engine_kind'?: (string);
   'engine_grpc_port'?: (number);
+  'http_address'?: (string);
   '_process_uuid'?: "process_uuid";
   '_engine_kind'?: "engine_kind";
   '_engine_grpc_port'?: "engine_grpc_port";
+  '_http_address'?: "http_address";
 }
 
 export interface RegisterNodeRequest__Output {
@@ -28,7 +30,9 @@ export interface RegisterNodeRequest__Output {
   'process_uuid'?: (string);
   'engine_kind'?: (string);
   'engine_grpc_port'?: (number);
+  'http_address'?: (string);
   '_process_uuid'?: "process_uuid";
   '_engine_kind'?: "engine_kind";
   '_engine_grpc_port'?: "engine_grpc_port";
+  '_http_address'?: "http_address";
 }

@@ -9,9 +9,11 @@ export interface Operation {
   'if_sequence'?: (number | string | Long);
   'if_term'?: (number | string | Long);
   'has_new_id'?: (boolean);
+  'version'?: (number | string | Long);
   '_if_sequence'?: "if_sequence";
   '_if_term'?: "if_term";
   '_has_new_id'?: "has_new_id";
+  '_version'?: "version";
 }
 
 export interface Operation__Output {
@@ -21,7 +23,9 @@ export interface Operation__Output {
   'if_sequence'?: (number);
   'if_term'?: (number);
   'has_new_id'?: (boolean);
+  'version'?: (number);
   '_if_sequence'?: "if_sequence";
   '_if_term'?: "if_term";
   '_has_new_id'?: "has_new_id";
+  '_version'?: "version";
 }

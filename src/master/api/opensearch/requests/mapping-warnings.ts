@@ -1,4 +1,4 @@
-/** Warns of the parameters in a mapping that quidditch-node ignores (node-support.ts). */
+/** Warns of the parts of a mapping that quidditch-node ignores (node-support.ts), or lacks. */
 import { isJsonObject, type JsonObject } from "../../../../common/base/canonical-json.js";
 import { keysOf } from "../../../../common/base/large-json.js";
 import type { Steps } from "../../../../common/base/steps.js";
@@ -9,7 +9,16 @@ import type { ClusterState, IndexRecord } from "../../../../common/model/model.j
 import { isFormat2Allowed } from "../../../state/nodes/disk-formats.js";
 import { isBoundToKind, sqliteKind } from "../../../state/nodes/engine-kind.js";
 import { supportOf, ignoredSettingWarning } from "../../../state/opensearch/node-support.js";
+import { outlineOf, type Template } from "../../../../common/model/template.js";
+import {
+  featuresOfParts,
+  featureText,
+  missingFeaturesOf,
+  partsOf,
+} from "../../missing-features.js";
 
+/** The finding covers all templates. */
+const checkedUsersCountMax = 10;
 const supportedSimilarities: readonly unknown[] = ["BM25", "boolean", "default"];
 
 /** Returns at most one warning for each parameter. Omit `index` for a new index or a template. */
@@ -21,7 +30,7 @@ export function* mappingWarnings(
   const createdFormat = keysOf(mapping).length === 0 ? undefined : createdFormatOf(state, index);
   if (createdFormat === undefined) return [];
   const warnings = new Map<string, string>();
-  for (const [where, part] of partsOf(mapping)) {
+  for (const [where, part] of placesIn(mapping)) {
     for (const key of keysOf(part)) {
       const scope = warnings.has(key) ? undefined : ignoringScope(key, part[key], createdFormat);
       if (scope !== undefined)
@@ -48,6 +57,42 @@ export function* templateWarnings(body: JsonObject, state: ClusterState): Steps<
   ];
 }
 
+/** Omit `index` for a new one. */
+export function* featureWarnings(
+  {
+    name,
+    mapping,
+    settings,
+  }: { name: string; mapping: MappingTree; settings: Readonly<Record<string, string>> },
+  state: ClusterState,
+  index?: IndexRecord,
+): Steps<readonly string[]> {
+  const features = yield* missingFeaturesOf(mapping, settings);
+  if (features.length === 0 || createdFormatOf(state, index) === undefined) return [];
+  return features.map((one) => featureText(`index [${name}]`, one));
+}
+
+/** For a component, it also checks the templates that use it. */
+export function* templateFeatureWarnings(
+  template: Template,
+  state: ClusterState,
+): Steps<readonly string[]> {
+  if (createdFormatOf(state) === undefined) return [];
+  const { kind, name } = template;
+  const users = [...state.templates.values()].filter(
+    (one) => kind === "component" && outlineOf(one).composedOf.includes(name),
+  );
+  const warnings: string[] = [];
+  for (const one of [template, ...users.slice(0, checkedUsersCountMax)]) {
+    const parts = partsOf(one, state.templates).map((part) =>
+      part.kind === kind && part.name === name ? template : part,
+    );
+    for (const feature of yield* featuresOfParts(parts))
+      warnings.push(featureText(`template [${one.name}]`, feature));
+  }
+  return warnings;
+}
+
 function* flatKeysOf(value: unknown, path: string): Generator<string> {
   if (!isJsonObject(value)) yield path.slice(1);
   else for (const key of keysOf(value)) yield* flatKeysOf(value[key], `${path}.${key}`);
@@ -71,7 +116,7 @@ function ignoringScope(key: string, value: unknown, createdFormat: number): stri
   return "in an index that was created in disk format 1";
 }
 
-function* partsOf(mapping: MappingTree): Generator<readonly [where: string, part: JsonObject]> {
+function* placesIn(mapping: MappingTree): Generator<readonly [where: string, part: JsonObject]> {
   yield ["the mapping", mapping];
   for (const { name, field } of allFields(mapping)) yield [`field [${name}]`, field];
   const templates = [mapping["dynamic_templates"]].flat().filter(isJsonObject);

@@ -32,7 +32,7 @@ import {
   withRestErrors,
 } from "./requested-mappings.js";
 import { requireSortable } from "./sort-fields.js";
-import { mappingWarnings } from "./mapping-warnings.js";
+import { featureWarnings, mappingWarnings } from "./mapping-warnings.js";
 
 const sortKey = "index.sort.field";
 
@@ -67,6 +67,7 @@ export function* requireValidMergedMapping(
   yield;
   const warnings = [
     ...unsorted,
+    ...(yield* featureWarnings({ name, mapping: all, settings }, state)),
     ...analysisWarnings(requested.settings.named, settings),
     ...(yield* mappingWarnings(all, state)),
   ];

@@ -22,6 +22,7 @@ import {
   versionOf,
   type ListedNode,
 } from "../responses/node-list.js";
+import { httpAddressFinder } from "../responses/http-addresses.js";
 import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
 import type { ApiRoute, HttpDeps } from "../../rest/route.js";
 
@@ -35,6 +36,7 @@ interface NodeRow {
   /** Defined only in the row of the responding master. */
   readonly own: ProcessStats | undefined;
   readonly self: HttpDeps["self"];
+  readonly httpAddress: string | undefined;
   /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
@@ -83,9 +85,7 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
     left("pid p: process ID", ({ node }) => (node.isSelf ? process.pid : 0)),
     left("ip i: address", ({ node }) => node.host),
     left("port po: port of the gRPC API", ({ node }) => portOf(node)),
-    left("http_address http: address of the REST API", ({ node, self }) => {
-      return node.isSelf ? self.httpAddress : "-";
-    }),
+    left("http_address http: address of the REST API", (row) => row.httpAddress ?? "-"),
     left("version v: version of the program", ({ node, self }) => versionOf(node, self)),
     left("type t: never set", () => "unknown"),
     left("build b: version of the program", ({ node, self }) => versionOf(node, self)),
@@ -192,8 +192,9 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
     "cluster_manager",
     "name",
   ],
-  find: async ({ view, context }, deps) => {
-    const { self, controlPlane } = deps;
+  find: async (request, deps) => {
+    const [{ view, context }, { self, controlPlane }] = [request, deps];
+    const httpAddressOf = httpAddressFinder(request, self);
     const reported = await deps.stats.nodes(context);
     const own = await measureProcess(deps);
     const nodes = listedNodes(view, deps);
@@ -201,7 +202,14 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
     return function* (): Generator<NodeRow, undefined> {
       for (const node of nodes) {
         const stats = node.isSelf ? own : undefined;
-        yield { node, stats: reported.get(node.id), own: stats, self, nowMs };
+        yield {
+          node,
+          stats: reported.get(node.id),
+          own: stats,
+          self,
+          nowMs,
+          httpAddress: httpAddressOf(node),
+        };
       }
     };
   },

@@ -14,7 +14,7 @@ import {
   type SettingLayers,
 } from "../../../state/settings/transient-settings.js";
 import { permanentSettings } from "../../../../common/model/settings-history.js";
-import { forcePrefix } from "../../../../common/model/settings-table.js";
+import { forcePrefix } from "../../../../common/model/setting-families.js";
 import { isEnabled } from "../../../state/versions.js";
 import { isExclusionKey } from "../../../state/settings/voting-exclusions.js";
 import { invalidRequest } from "../../../../common/rest/errors.js";

@@ -18,6 +18,7 @@ import {
   requireUnblocked,
   selectedIndices,
 } from "../requests/index-selection.js";
+import { featureWarnings } from "../requests/mapping-warnings.js";
 import { flagOf, type Query } from "../../../../common/rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";
 import { awaitFirstMoves } from "../requests/upcoming-moves.js";
@@ -132,6 +133,14 @@ export async function writeSettings(
     const request = { index_name: index.name, expected_index_uuid: index.uuid, settings };
     const response = await deps.api.call("UpdateIndexSettings", request, change.context);
     change.warn(response.warnings);
+    const changed = {
+      name: index.name,
+      mapping: { dynamic: false },
+      settings: settings.custom,
+    };
+    change.warn(
+      await change.slicer.runAll(featureWarnings(changed, deps.controlPlane.local().state, index)),
+    );
   });
 }
 

@@ -52,7 +52,7 @@ import {
   replacingGuesses,
   withoutGuesses,
 } from "../../../state/mappings/guess-marks.js";
-import { mappingWarnings } from "../requests/mapping-warnings.js";
+import { featureWarnings, mappingWarnings } from "../requests/mapping-warnings.js";
 
 export const mappingRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -112,6 +112,8 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
   // The changes of all indices are validated before any index is changed.
   for (const index of indices) {
     await change.slicer.runAll(requireMergeable(index, added));
+    const changed = { name: index.name, mapping: added, settings: index.settings.custom };
+    change.warn(await change.slicer.runAll(featureWarnings(changed, view.state, index)));
     change.warn(await change.slicer.runAll(mappingWarnings(added, view.state, index)));
   }
   await changeEach(indices, deps.clock, ({ name, uuid: expectedUuid }) => {

@@ -7,7 +7,7 @@ import { arch, release } from "node:os";
 import { getHeapSpaceStatistics } from "node:v8";
 
 import type { ClusterState } from "../../../../common/model/model.js";
-import { httpBodyBytesMax } from "../../../../common/rest/limits.js";
+import { httpBodyBytesMax, nodeBodyBytesMax } from "../../../../common/rest/limits.js";
 import { joinedMembers } from "../responses/joined-properties.js";
 import { LazyJson, type Member, type Step } from "../../../../common/rest/lazy-json.js";
 import { distributionName } from "../responses/machine-stats.js";
@@ -40,7 +40,8 @@ import {
   type Schema,
 } from "../../rest/schema.js";
 import { shownSettings } from "../responses/settings.js";
-import { openSearchVersion } from "../../operations/flat-settings.js";
+import { clusterSettings, settingValue } from "../../../../common/model/settings-table.js";
+import { httpAddressFinder, type HttpAddressOf } from "../responses/http-addresses.js";
 
 export const nodeHead: Readonly<Record<string, Schema>> = {
   ...all(text, "name transport_address host ip"),
@@ -69,12 +70,16 @@ export const nodeRoutes: readonly ApiRoute[] = [
       nodesSchema({ ...nodeHead, version: text, build_type: text, build_hash: text }),
     ),
     respond: async (request, deps) => {
-      const { nodes: expression, metrics } = selectionOf(request);
+      const { nodes: given, metrics } = selectionOf(request);
+      // For other sections, `_local` is the master, because only that has their details.
+      const isOwnAddress = given === "_local" && metrics.join() === "http";
+      const expression = (isOwnAddress ? request.entryPoint.nodeId : undefined) ?? given;
       const features = nodeFeatures(metrics);
       const context: SectionContext = {
         deps,
         state: request.view.state,
         query: request.query,
+        httpAddressOf: httpAddressFinder(request, deps.self),
         process: await measureProcess(deps),
         distribution: await distributionName(),
       };
@@ -84,7 +89,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
         );
         const members: Member[] = [
           ...Object.entries(headOf(node)),
-          ["version", openSearchVersion.number],
+          ["version", settingValue(context.state.settings, clusterSettings.reportedVersion)],
           ["build_type", "quidditch-master"],
           ["build_hash", versionOf(node, deps.self)],
           ...(metrics.includes("indices") ? [["total_indexing_buffer", 0] as const] : []),
@@ -157,6 +162,7 @@ interface SectionContext {
   readonly deps: HttpDeps;
   readonly state: ClusterState;
   readonly query: Query;
+  readonly httpAddressOf: HttpAddressOf;
   readonly process: ProcessStats;
   readonly distribution: string;
 }
@@ -222,14 +228,15 @@ const infoSections: Readonly<Record<string, Section>> = {
     profiles: {},
   }),
   // Clients that discover nodes only use those with an HTTP address.
-  http: ({ isSelf }, { deps: { self } }) =>
-    isSelf
-      ? {
-          bound_address: [self.httpAddress],
-          publish_address: self.httpAddress,
-          max_content_length_in_bytes: httpBodyBytesMax,
-        }
-      : undefined,
+  http: (node, { httpAddressOf }) => {
+    const address = httpAddressOf(node);
+    if (address === undefined) return undefined;
+    return {
+      bound_address: [address],
+      publish_address: address,
+      max_content_length_in_bytes: node.isSelf ? httpBodyBytesMax : nodeBodyBytesMax,
+    };
+  },
 };
 
 const infoMetrics: readonly string[] = [...Object.keys(infoSections), ...featureMetrics, "indices"];

@@ -3,6 +3,8 @@ import { openSearchVersion } from "../../operations/flat-settings.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { all, flag, object, responseBody, text } from "../../rest/schema.js";
 import { publicUuidOf } from "../../../../common/model/adopted-cluster.js";
+import type { ClusterState } from "../../../../common/model/model.js";
+import { clusterSettings, settingValue } from "../../../../common/model/settings-table.js";
 
 export const rootRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -24,8 +26,7 @@ export const rootRoutes: readonly ApiRoute[] = [
         cluster_name: state.clusterName,
         cluster_uuid: publicUuidOf(state),
         version: {
-          distribution: "opensearch",
-          number: openSearchVersion.number,
+          ...productOf(state.settings),
           build_type: "quidditch-master",
           build_hash: self.version,
           build_date: openSearchVersion.date,
@@ -39,3 +40,10 @@ export const rootRoutes: readonly ApiRoute[] = [
     }),
   }),
 ];
+
+/** Some programs for Elasticsearch reject a response that has a distribution. */
+function productOf(stored: ClusterState["settings"]): object {
+  return settingValue(stored, clusterSettings.reportsVersion7)
+    ? { number: "7.10.2" }
+    : { distribution: "opensearch", number: settingValue(stored, clusterSettings.reportedVersion) };
+}

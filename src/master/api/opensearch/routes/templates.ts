@@ -55,7 +55,7 @@ import {
 import { overlappingTemplates } from "../../operations/pattern-overlap.js";
 import { requireTemplateName, requireValidTemplate } from "../requests/template-checks.js";
 import { readOutlines, TemplateComposer } from "../requests/template-composer.js";
-import { templateWarnings } from "../requests/mapping-warnings.js";
+import { templateFeatureWarnings, templateWarnings } from "../requests/mapping-warnings.js";
 
 const template = { "template?": object(indexParts), "version?": count, "_meta?": open };
 const indexTemplate = object({
@@ -187,6 +187,7 @@ async function putTemplate(
     const { settings: indexSettings } = newIndexSettings(named, state);
     change.warn(replicaWarnings(state, { name, settings: indexSettings }));
   }
+  change.warn(await slicer.runAll(templateFeatureWarnings(template, state)));
   change.warn(await slicer.runAll(templateWarnings(body, state)));
   if (slicer.due()) await slicer.pause();
   await deps.writer.write(

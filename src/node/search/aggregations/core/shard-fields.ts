@@ -1,6 +1,6 @@
 /** Finds the columns for the fields of aggregations on one shard. */
 import { keyOfText } from "../../fields/keys.js";
-import { isDate, type Rule, textOf } from "../../fields/rule.js";
+import { fielddataOf, isDate, type Rule, textOf } from "../../fields/rule.js";
 import { integerRanges } from "../../fields/values.js";
 import type { Part } from "../../matching/plan.js";
 import { type QueryContext, targetOf } from "../../queries/targets.js";
@@ -46,8 +46,10 @@ export class ShardFields {
   #ruleOf(name: string): Rule | undefined {
     const { mapping } = this.#context;
     if (name === "_id") return mapping.guessedRule(name, { type: "keyword" });
-    if (name !== "_index") return targetOf(name, this.#context)?.rule;
-    return mapping.guessedRule(name, { type: "constant_keyword", value: this.#indexName });
+    if (name === "_index")
+      return mapping.guessedRule(name, { type: "constant_keyword", value: this.#indexName });
+    const rule = targetOf(name, this.#context)?.rule;
+    return rule && (fielddataOf(rule) ?? rule);
   }
 
   #valuesOf(rule: Rule, part: Part, countsRepeats: boolean): Values | undefined {

@@ -17,7 +17,7 @@ const comparisons: Readonly<Record<string, Comparison>> = {
 };
 
 const olderRangeKeys = ["from", "to", "include_lower", "include_upper"];
-const keys = [...Object.keys(comparisons), ...olderRangeKeys, "format", "time_zone"];
+const keys = [...Object.keys(comparisons), ...olderRangeKeys, "format", "time_zone", "relation"];
 
 export const rangeQuery: QueryType = {
   name: "range",
@@ -25,6 +25,8 @@ export const rangeQuery: QueryType = {
   parse(body, context) {
     const [name, given] = onlyMemberOf("range", body);
     const options = queryOptionsOf("range", given, keys);
+    // It has an effect only on range types.
+    choiceOf("relation", options["relation"] ?? undefined, ["intersects", "contains", "within"]);
     const { format } = options;
     if (
       format !== undefined &&
