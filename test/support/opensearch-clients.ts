@@ -29,6 +29,13 @@ const downloads = {
   libraries: ["programs/libraries.txt", "Python 3.11 with pip"],
   benchmark: ["programs/benchmark.txt", "Python 3.11 with pip"],
   syslog: ["programs/syslog.txt", "Debian 12"],
+  gitea: ["programs/gitea.txt", "micromamba"],
+  zipkin: ["programs/zipkin/pom.xml", "a JDK 17 and mvn"],
+  "spring-data": ["programs/spring-data/pom.xml", "a JDK 17 and mvn"],
+  "hibernate-search": ["programs/hibernate-search/pom.xml", "a JDK 17 and mvn"],
+  olivere: ["programs/olivere/go.mod", "Go 1.26"],
+  jaeger: ["programs/jaeger/go.mod", "Go 1.26"],
+  telegraf: ["programs/telegraf/go.mod", "Go 1.26"],
 } as const;
 
 /** A method name, such as `indices.get_template`, and its parameters. */

@@ -3,7 +3,7 @@
 # the tests `e2e/opensearch-*` use. Programs whose programming language is not installed are skipped,
 # and their tests say what is missing.
 #
-# With `--programs`, it downloads the programs of `e2e/programs` instead: about 700 MB on disk.
+# With `--programs`, it downloads the programs of `e2e/programs` instead: about 1.3 GB on disk.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/quidditch-clients
@@ -39,6 +39,32 @@ unpack_syslog() (
   for file in *.deb; do dpkg-deb --extract "$file" . || exit 1; done
 )
 
+# One after the other, because Maven does not lock its local repository.
+install_java() { # NAME...
+  local name
+  for name; do
+    install "$name" mvn "programs/$name/pom.xml" mvn --quiet --batch-mode \
+      --file "programs/$name/pom.xml" dependency:copy-dependencies \
+      "-DoutputDirectory=$cache/$name" || return 1
+  done
+}
+
+# Go adds the indirect modules to a copy of the manifest, in the versions that the program names.
+build_go() ( # NAME ARGUMENT...
+  cp -R "programs/$1" "$cache/$1/project" && cd "$cache/$1/project" &&
+    CGO_ENABLED=0 go build -mod=mod -ldflags=-w "${@:2}"
+)
+
+install_go() { # NAME ARGUMENT...
+  install "$1" go "programs/$1/go.mod" build_go "$@"
+}
+
+link_gitea() {
+  local program
+  program=$(../../../support/conda-program.sh gitea "$(cat programs/gitea.txt)") &&
+    ln -s "${program%/*}" "$cache/gitea/bin"
+}
+
 started=()
 start() {
   "$@" &
@@ -60,6 +86,14 @@ case $* in
     start install loggers npm programs/loggers/package-lock.json \
       npm_project loggers programs/loggers
     start install syslog apt-get programs/syslog.txt unpack_syslog
+    start install gitea micromamba programs/gitea.txt link_gitea
+    start install_java zipkin spring-data hibernate-search
+    start install_go olivere github.com/olivere/elastic/v7
+    start install_go jaeger -o ../jaeger github.com/jaegertracing/jaeger/cmd/all-in-one
+    # The tags select the plugins. A build with all of them takes much longer.
+    start install_go telegraf -o ../telegraf \
+      -tags custom,inputs.file,parsers.influx,outputs.opensearch \
+      github.com/influxdata/telegraf/cmd/telegraf
     ;;
   *) echo "usage: install.sh [--programs]" >&2 && exit 64 ;;
 esac
