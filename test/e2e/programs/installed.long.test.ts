@@ -2,40 +2,21 @@
  * Real programs for OpenSearch store and find documents with their default settings.
  * `e2e/node-opensearch` is a faster test of single requests.
  */
-import { execFile, type PromiseWithChild } from "node:child_process";
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 
 import { Client } from "@opensearch-project/opensearch";
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 
 import { cacheFolder, skipWithoutClients, tools } from "../../support/opensearch-clients.js";
 import { eventually } from "../../support/processes.js";
+import { type Running, timeoutMs, useLauncher } from "./launcher.js";
 import { type Found, useTarget } from "./target.js";
 
-type Running = PromiseWithChild<{ stdout: string; stderr: string }>;
-
 const { url, call } = useTarget();
+const { folder, run } = useLauncher(url);
 const scripts = join(import.meta.dirname, "../../compatibility/opensearch/clients/programs");
-const timeoutMs = 180_000;
 const messages = Array.from({ length: 30 }, (_, at) => `order ${at} of "Zoë" was paid`);
-let folder: string;
-
-beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "program-"));
-});
-
-afterEach(() => {
-  rmSync(folder, { recursive: true, force: true });
-});
-
-/** Rejects if the exit status is not 0. The program inherits no proxies and no credentials. */
-function run(program: string, args: readonly string[], variables: object): Running {
-  const env = { PATH: globalThis.process.env["PATH"], HOME: folder, NODE_URL: url(), ...variables };
-  return promisify(execFile)(program, args, { cwd: folder, env, timeout: timeoutMs - 10_000 });
-}
 
 function runPython(packages: string, script: string, args: readonly string[] = []): Running {
   // With -S, the packages of the machine cannot replace one that the manifest lacks.
@@ -100,7 +81,7 @@ describe("a syslog daemon", { timeout: timeoutMs }, () => {
     args: readonly string[],
     check: () => Promise<void>,
   ): Promise<void> {
-    const file = join(folder, "lines.log");
+    const file = join(folder(), "lines.log");
     writeFileSync(file, `${messages.join("\n")}\n`);
     const daemon = run(join(root, "usr/sbin", name), [...args, "-f", `${scripts}/${name}.conf`], {
       LD_LIBRARY_PATH: pathsOf("{lib,usr/lib}/{*-linux-gnu,syslog-ng}"),
@@ -126,12 +107,35 @@ describe("a syslog daemon", { timeout: timeoutMs }, () => {
   it("syslog-ng stores each line", async (context) => {
     skipWithoutClients(context, "syslog");
     const files = ["persist-file", "pidfile", "control"].map(
-      (name) => `--${name}=${folder}/${name}`,
+      (name) => `--${name}=${folder()}/${name}`,
     );
     const modules = `--module-path=${pathsOf("usr/lib/syslog-ng/[0-9]*")}`;
     await whileRunning("syslog-ng", ["--foreground", "--no-caps", modules, ...files], () =>
       expectMessages("syslog-ng", "@timestamp", "MESSAGE"),
     );
+  });
+});
+
+it("Telegraf stores metrics with its template", { timeout: timeoutMs }, async (context) => {
+  skipWithoutClients(context, "telegraf");
+  const metrics = ["Web-a idle=2.5", "Web-a idle=7.5", "Web-b idle=90"].map(
+    (metric, second) => `cpu,host=${metric} ${Date.UTC(2026, 2, 1, 12, 0, second)}000000\n`,
+  );
+  writeFileSync(join(folder(), "metrics.txt"), metrics.join(""));
+  const config = join(import.meta.dirname, "sources/telegraf.conf");
+  await run(join(cacheFolder, "telegraf/telegraf"), ["--once", "--config", config]);
+  await call("POST /telegraf-*/_refresh");
+  const query = { range: { "@timestamp": { gte: "2026-03-01T12:00:01Z" } } };
+  const aggs = {
+    hosts: { terms: { field: "tag.host" }, aggs: { idle: { sum: { field: "cpu.idle" } } } },
+  };
+  const buckets = [
+    { key: "Web-a", idle: { value: 7.5 } },
+    { key: "Web-b", idle: { value: 90 } },
+  ];
+  expect(await call("GET /telegraf-2026.03.01/_count")).toMatchObject({ count: 3 });
+  expect(await call("POST /telegraf-*/_search", { query, aggs })).toMatchObject({
+    aggregations: { hosts: { buckets } },
   });
 });
 
@@ -156,7 +160,7 @@ describe("a Python program", { timeout: timeoutMs }, () => {
       (error: unknown) => error as { stdout: string },
     );
     expect(stdout).toContain("SUCCESS");
-    expect(readFileSync(join(folder, "results.md"), "utf8")).toMatch(
+    expect(readFileSync(join(folder(), "results.md"), "utf8")).toMatch(
       /error rate \| +scroll \| +0 \|/,
     );
     expect(await call("GET /rides/_count")).toMatchObject({ count: 1000 });
@@ -198,7 +202,7 @@ describe("an index from the bulk helper of the JavaScript client", { timeout: ti
 
   it("is exported and imported by elasticdump", async (context) => {
     skipWithoutClients(context, "elasticdump");
-    const file = join(folder, "orders.json");
+    const file = join(folder(), "orders.json");
     await tools.elasticdump([`--input=${url()}/${index}`, `--output=${file}`]);
     await tools.elasticdump([`--input=${file}`, `--output=${url()}/copy`]);
     await call("POST /copy/_refresh");

@@ -1,7 +1,6 @@
 /**
- * Requests of programs that the tests do not install. Requests of Grafana and Telegraf follow their
- * source code. Fluent Bit and Vector have only typical ones. `e2e/node-opensearch` is a faster
- * test of single requests.
+ * Imitated requests of programs. Requests of Grafana and Telegraf follow their source code. The
+ * other programs have only typical ones. `e2e/node-opensearch` is a faster test of single requests.
  */
 import { gzipSync } from "node:zlib";
 
@@ -10,7 +9,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { jsonLines, send } from "../../support/node/http-requests.js";
 import { useTarget } from "./target.js";
 
-const { url, call } = useTarget();
+const { url, urls, call, reportVersion } = useTarget();
 const time = "@timestamp";
 const minuteMs = (minute: number): number => Date.UTC(2026, 2, 1, 12, minute);
 const minuteText = (minute: number): string => new Date(minuteMs(minute)).toISOString();
@@ -192,4 +191,122 @@ it("Vector's compressed lines with nanoseconds are found by time", async () => {
   expect(await call("POST /vector-*/_search", { query, sort: ["timestamp"] })).toMatchObject({
     hits: { hits: [{ _source: { message: "card has expired" }, sort: [minuteMs(3)] }] },
   });
+});
+
+it("Filebeat OSS 7 finds version 7, stores its template, and writes without a type", async () => {
+  await reportVersion("7.10.2");
+  const keyword = { type: "keyword", ignore_above: 1024 };
+  await call("PUT /_template/filebeat-7.12.1", {
+    index_patterns: ["filebeat-7.12.1-*"],
+    order: 1,
+    settings: { index: { refresh_interval: "5s", query: { default_field: ["message"] } } },
+    mappings: {
+      _meta: { beat: "filebeat", version: "7.12.1" },
+      date_detection: false,
+      dynamic_templates: [{ strings: { match_mapping_type: "string", mapping: keyword } }],
+      properties: { [time]: { type: "date" }, message: { type: "text", norms: false } },
+    },
+  });
+  await call("HEAD /_template/filebeat-7.12.1");
+  const action = { create: { _index: "filebeat-7.12.1-2026.03.01" } };
+  await bulk("/_bulk", jsonLines(lines.flatMap((line) => [action, line])));
+  expect(await panel("filebeat-*", "card AND host:b", { size: 10 })).toMatchObject({
+    hits: { hits: [{ _source: lines[3] }] },
+  });
+});
+
+describe("OpenSearch Dashboards 2.19", () => {
+  it("finds its minor version on each node", async () => {
+    await reportVersion("2.19.0");
+    const fields = "nodes.*.version,nodes.*.http.publish_address,nodes.*.ip";
+    const { nodes } = await call<{ nodes: Record<string, { version: string }> }>(
+      `GET /_nodes?filter_path=${fields}`,
+    );
+    const minors = Object.values(nodes).map(({ version }) => version.replace(/\.\d+$/, ""));
+    expect(new Set(minors)).toEqual(new Set(["2.19"]));
+  });
+
+  it("suggests the values of a field", async () => {
+    await bulk("/discover/_bulk", jsonLines(lines.flatMap((line) => [{ index: {} }, line])));
+    const terms = { field: "level.keyword", include: "e.*", execution_hint: "map", shard_size: 10 };
+    const response = await call("POST /discover/_search", {
+      size: 0,
+      timeout: "1000ms",
+      terminate_after: 100_000,
+      query: { bool: { filter: [] } },
+      aggs: { suggestions: { terms } },
+    });
+    expect(response).toMatchObject({
+      terminated_early: false,
+      aggregations: { suggestions: { buckets: [{ key: "error", doc_count: 2 }] } },
+    });
+  });
+});
+
+it("Fluentd reloads the addresses of the nodes, and writes to each", async () => {
+  const { nodes } = await call<{ nodes: Record<string, { http?: { publish_address: string } }> }>(
+    "GET /_nodes/http",
+  );
+  const found = Object.values(nodes).flatMap(({ http }) =>
+    http === undefined ? [] : [`http://${http.publish_address}`],
+  );
+  expect(found.toSorted()).toEqual(urls().toSorted());
+  const body = jsonLines([{ index: { _index: "fluentd" } }, lines[0]]);
+  for (const nodeUrl of found) {
+    const headers = { "content-type": "application/x-ndjson" };
+    const response = await send({ url: nodeUrl }, "POST /_bulk?refresh=true", body, headers);
+    expect(response).toMatchObject({ status: 200, body: { errors: false } });
+  }
+  expect(await call("GET /fluentd/_count")).toMatchObject({ count: found.length });
+});
+
+it("Graylog reads the time range of an index, and sorts and counts by source", async () => {
+  const analyzer = { analyzer_keyword: { tokenizer: "keyword", filter: "lowercase" } };
+  const source = { type: "text", analyzer: "analyzer_keyword", fielddata: true };
+  await call("PUT /graylog_0", {
+    settings: { number_of_shards: 2, analysis: { analyzer } },
+    mappings: {
+      properties: { source, timestamp: { type: "date", format: "uuuu-MM-dd HH:mm:ss.SSS" } },
+    },
+  });
+  const messages = lines.flatMap(({ [time]: at, host, message }) => [
+    { index: {} },
+    { timestamp: at.replace("T", " ").replace("Z", ""), source: `Web-${host}`, message },
+  ]);
+  await bulk("/graylog_0/_bulk", jsonLines(messages));
+  const ends = { min: { min: { field: "timestamp" } }, max: { max: { field: "timestamp" } } };
+  const aggs = { range: { filter: { exists: { field: "timestamp" } }, aggs: ends } };
+  expect(
+    await call("POST /graylog_0/_search?search_type=dfs_query_then_fetch", { size: 0, aggs }),
+  ).toMatchObject({
+    aggregations: { range: { min: { value: minuteMs(0) }, max: { value: minuteMs(3) } } },
+  });
+  const bySource = { sort: { source: "desc" }, aggs: { sources: { terms: { field: "source" } } } };
+  expect(await call("POST /graylog_0/_search", bySource)).toMatchObject({
+    hits: { hits: ["web-b", "web-b", "web-a", "web-a"].map((key) => ({ sort: [key] })) },
+    aggregations: {
+      sources: { buckets: ["web-a", "web-b"].map((key) => ({ key, doc_count: 2 })) },
+    },
+  });
+});
+
+it("Temporal's late write does not replace a newer state of a workflow", async () => {
+  const at = (version: number): object => ({ _id: "order~1", version, version_type: "external" });
+  const write = async (...actions: object[]): Promise<unknown> => {
+    const headers = { "content-type": "application/x-ndjson" };
+    const route = "POST /temporal_visibility_v1/_bulk?refresh=true";
+    return (await send({ url: url() }, route, jsonLines(actions), headers)).body;
+  };
+  const running = [{ index: at(1_048_580) }, { ExecutionStatus: "Running" }];
+  const completed = [{ index: at(1_048_600) }, { ExecutionStatus: "Completed" }];
+  expect(await write(...completed, ...running)).toMatchObject({
+    items: [{ index: { status: 201, _version: 1_048_600 } }, { index: { status: 409 } }],
+  });
+  expect(await call("GET /temporal_visibility_v1/_search")).toMatchObject({
+    hits: { hits: [{ _source: { ExecutionStatus: "Completed" } }] },
+  });
+  expect(await write({ delete: at(1_048_700) }, ...running)).toMatchObject({
+    items: [{ delete: { result: "deleted" } }, { index: { status: 409 } }],
+  });
+  expect(await call("GET /temporal_visibility_v1/_count")).toMatchObject({ count: 0 });
 });
