@@ -1,5 +1,5 @@
 /** Connects the routes for documents with fastify: access, parameters, bodies and responses. */
-import type { Readable } from "node:stream";
+import { Readable } from "node:stream";
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
@@ -56,7 +56,7 @@ async function respond(
   route: Route,
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
   deps: HttpDeps,
-): Promise<string | Readable> {
+): Promise<string | Buffer | Readable> {
   const { method, routeOptions, raw, params } = request;
   const startMs = deps.clock.monotonicMs();
   const tookMs = (): number => Math.round(deps.clock.monotonicMs() - startMs);
@@ -91,7 +91,7 @@ async function respond(
     if (response.location !== undefined) reply.header("location", response.location);
     reply.code(response.status ?? 200).type("application/json; charset=UTF-8");
     // A write continues if its client disconnects, so its memory counts until here.
-    const isLarge = typeof payload !== "string" || payload.length > largeTextLength;
+    const isLarge = payload instanceof Readable || payload.length > largeTextLength;
     const timer = isLarge ? deps.clock.after(responseMsMax, () => raw.socket.destroy()) : undefined;
     const release = (): void => {
       timer?.cancel();

@@ -17,6 +17,8 @@ import type { RouteResponse } from "./route.js";
 type Content = Pick<RouteResponse, "text" | "items">;
 type Piece = string | Uint8Array;
 
+const encodedLengthMin = 2 ** 14;
+
 /**
  * @param text JSON whose last value is an empty array.
  * @param items The JSON of the items of that array. Only the first ones are read now.
@@ -45,13 +47,14 @@ export async function payloadOf(
   content: Content,
   query: Query,
   { clock, lease }: { readonly clock: Clock; readonly lease: Lease },
-): Promise<string | Readable> {
+): Promise<string | Buffer | Readable> {
   const { text, items } = content;
   const isPretty = flagOf(query, "pretty") && items === undefined && text.length <= prettyLengthMax;
   if (!isPretty && query["filter_path"] === undefined) {
     if (items !== undefined) return streamOf(piecesOf(content));
     lease.force(textBytesPerCharacter * text.length);
-    return text;
+    // The server would measure a text, join it with the headers, and only then encode it.
+    return text.length > encodedLengthMin ? Buffer.from(text) : text;
   }
   const isLarge = items !== undefined || text.length > largeTextLength;
   const chunks = await runSliced(formatted(content, { query, isPretty }, lease), clock, isLarge);

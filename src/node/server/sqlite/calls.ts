@@ -50,3 +50,9 @@ export function movableIn(result: unknown): ArrayBuffer[] {
   );
   return bytes === undefined ? [] : [bytes.buffer as ArrayBuffer];
 }
+
+/** A small Buffer is a part of a pool of 64 KiB, all of which a message would copy. */
+export function withoutPool(value: unknown): unknown {
+  const isPart = value instanceof Uint8Array && value.buffer.byteLength === Buffer.poolSize;
+  return isPart && value.buffer instanceof ArrayBuffer ? new Uint8Array(value) : value;
+}

@@ -6,7 +6,7 @@ import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../../common/host/thread-program.js";
 import { largeTextLength, sentCallsCountMax } from "../limits.js";
-import { type Call, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import { type Call, type Reply, type SentCall, sharedSlots, withoutPool } from "./calls.js";
 import { limitMainGarbage } from "./garbage.js";
 import { longCallMs, slowCallMs } from "./limits.js";
 import { type Activity, activityOf, isActive } from "./thread-activity.js";
@@ -53,6 +53,7 @@ export class Thread {
   /** Replies arrive in this order. Few calls are sent at a time, which limits the unread replies. */
   readonly #sent: SentJob[] = [];
   readonly #waiting: WaitingJob[] = [];
+  readonly #unposted: SentCall[] = [];
   #nextNumber = 0;
   #callStartMs = 0;
   /** From the last check, if the same call is still running. */
@@ -161,16 +162,24 @@ export class Thread {
       const job = this.#takeNext();
       if (job === undefined) return;
       const worker = (this.#worker ??= this.#start());
-      const { name, path, rest } = job;
+      const { name, path } = job;
       const connectionsCountMax = this.#deps.connectionsCountMax();
       const [number, { niceness }] = [this.#nextNumber, this];
-      const call: SentCall = { name, path, rest, number, connectionsCountMax, niceness };
-      worker.postMessage(call);
+      const rest = job.rest.map(withoutPool);
+      this.#post(worker, { name, path, rest, number, connectionsCountMax, niceness });
       worker.ref();
       this.#nextNumber = (this.#nextNumber + 1) | 0;
       if (this.#sent.length === 0) this.#callStartMs = performance.now();
       this.#sent.push({ ...job, number });
     }
+  }
+
+  /** The calls for the shards of one search share a message, so that the thread wakes only once. */
+  #post(worker: Worker, call: SentCall): void {
+    if (this.#unposted.push(call) > 1) return;
+    process.nextTick(() => {
+      worker.postMessage(this.#unposted.splice(0));
+    });
   }
 
   /** A long call is not sent in advance, because no later one could overtake it. */

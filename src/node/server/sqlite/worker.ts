@@ -36,7 +36,10 @@ function serve(call: SentCall): void {
   parentPort?.postMessage(surplusPaths.length === 0 ? reply : { ...reply, surplusPaths }, moved);
 }
 
-parentPort?.on("message", (call: SentCall) => {
-  serve(call);
-  limitMemory(call.name === "search");
+parentPort?.on("message", (calls: SentCall[]) => {
+  // The arguments of a finished call must not stay in memory.
+  for (let call = calls.shift(); call !== undefined; call = calls.shift()) {
+    serve(call);
+    limitMemory(call.name === "search");
+  }
 });

@@ -1,4 +1,5 @@
 /** The limits that all requests, or all copies, of a node share. */
+import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -66,7 +67,7 @@ describe.each([3, 3000])("a response with %d items", (count) => {
       const deps = { clock: new VirtualClock(), lease: new MemoryBudget().lease() };
       const payload = await payloadOf(content, query, deps);
       expect(content.items !== undefined).toBe(count > 3);
-      expect(typeof payload === "string" ? payload : await text(payload)).toBe(
+      expect(payload instanceof Readable ? await text(payload) : String(payload)).toBe(
         JSON.stringify(filtered(whole, query)),
       );
     },
