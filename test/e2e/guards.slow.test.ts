@@ -28,7 +28,7 @@ import { scratchDirectory } from "../support/storage/scratch.js";
 import { Certificates } from "../support/security/tls/certificates.js";
 import { tryConnect } from "../support/security/tls/try-connect.js";
 
-const tokenCommands = blockText("docs/security.md", "quidditch-admin token create");
+const tokenCommands = blockText("docs/security.md", "token create prometheus");
 
 /** Time limit for a start on a busy machine. */
 const startMsMax = 60_000;

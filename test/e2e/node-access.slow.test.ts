@@ -17,11 +17,13 @@ import type { StartedNode } from "../support/process-cluster.js";
 import {
   sendAs,
   addSecuredNode,
+  createLimitedToken,
   startSecured,
   type SecuritySetup,
   type TestClient,
 } from "../support/node/credentials.js";
 import { eventually } from "../support/processes.js";
+import { limitedRoles } from "../../src/common/base/access-role.js";
 
 /** The table in docs/security.md. */
 const admins: readonly Role[] = ["admin", "master", "client"];
@@ -65,6 +67,10 @@ const methods = [wire.DataService, replicationService, stateService, taskService
   ({ service }) => Object.values<unknown>(service),
 ) as MethodDefinition<object, object>[];
 
+const masterMethods = Object.entries(wire)
+  .filter(([name]) => !/^(Data|Document|Fault|Peer)Service$/.test(name))
+  .flatMap(([, { service }]) => Object.values<unknown>(service)) as typeof methods;
+
 function nameOf({ path }: Pick<MethodDefinition<object, object>, "path">): string {
   return path.replace("/quidditch.data.DataService/", "");
 }
@@ -94,12 +100,16 @@ async function allowedRoutes(client: TestClient, node: StartedNode): Promise<str
 }
 
 /** Sends empty requests, which a handler rejects with another status than a denial. */
-async function allowedMethods(client: TestClient, node: StartedNode): Promise<string[]> {
+async function allowedMethods(
+  client: TestClient,
+  node: Pick<StartedNode, "grpcAddress">,
+  tried: typeof methods = methods,
+): Promise<string[]> {
   const channel = new Client(
     node.grpcAddress.replace("127.0.0.1", "localhost"),
     client.grpcCredentials,
   );
-  const calls = methods.map(({ path }) => {
+  const calls = tried.map(({ path }) => {
     const metadata = Metadata.fromHttp2Headers(client.headers);
     const same = (bytes: Buffer): Buffer => bytes;
     return new Promise<status | undefined>((resolve) => {
@@ -111,7 +121,7 @@ async function allowedMethods(client: TestClient, node: StartedNode): Promise<st
   const codes = await Promise.all(calls);
   channel.close();
   const denials = [status.UNAUTHENTICATED, status.PERMISSION_DENIED, status.UNAVAILABLE];
-  return methods.filter((_, at) => !denials.includes(codes[at] ?? status.OK)).map(nameOf);
+  return tried.filter((_, at) => !denials.includes(codes[at] ?? status.OK)).map(nameOf);
 }
 
 function having(role: Role | undefined, rolesOf: (name: string) => readonly Role[]) {
@@ -140,6 +150,18 @@ describe("data nodes with TLS", () => {
   });
 
   afterAll(() => secured.cluster.close());
+
+  it.each(limitedRoles)("and masters deny each gRPC method to a limited %s", async (role) => {
+    const authorization = `Bearer ${await createLimitedToken(secured, role, "*")}`;
+    const client = {
+      ...secured.credentials.client(role + "-only", true),
+      headers: { authorization },
+    };
+    expect((await sendAs(client, node, "GET /")).status).toBe(200);
+    expect(await allowedMethods(client, node)).toEqual([]);
+    const master = { grpcAddress: secured.cluster.grpcAddress(0) };
+    expect(await allowedMethods(client, master, masterMethods)).toEqual([]);
+  });
 
   it("each HTTP route allows exactly the documented roles", async () => {
     for (const client of clients) {

@@ -1,4 +1,4 @@
-/** The commands of docs/ship-logs.md. programs/rsyslog-stream.long.test.ts runs those for rsyslog. */
+/** The commands of docs/ship-logs.md. programs/passwords.long.test.ts runs those for rsyslog. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -39,6 +39,7 @@ it(
     const [sent = expect.fail(), checked = expect.fail()] = outputPatternsOf("docs/ship-logs.md");
 
     await runBlock("docs/ship-logs.md", "stream create", repository);
+    expect((await runBlock("docs/ship-logs.md", "token create", node)).stdout).toContain("qm_");
     expect((await runBlock("docs/ship-logs.md", "_bulk", node)).stdout).toMatch(sent);
     const showsResult = async (): Promise<true> => {
       const { stdout } = await runBlock("docs/ship-logs.md", "_search", node);

@@ -1,7 +1,6 @@
 /** Defines the help and arguments of the `tls` and `token` commands. */
 import { accessRoles } from "../../common/base/access-role.js";
 import { durationMs, host, name, wholeNumber } from "../../common/config/values.js";
-import type { CreateTokenRequest } from "../../common/generated/quidditch/master/CreateTokenRequest.js";
 import type { CertificateRequest } from "../../common/security/tls/authority.js";
 import { local, online, type Command, type CommandLine } from "../command-line/command.js";
 import {
@@ -11,6 +10,7 @@ import {
   tokenMsMax,
   tokenMsMin,
 } from "../limits.js";
+import type { NewToken } from "./tokens.js";
 
 /** Default of `cluster_name` in the configuration of the masters. */
 const clusterNameDefault = "quidditch-cluster";
@@ -21,6 +21,8 @@ const rolesText = [
   "and writes, can also change indices. operator can also manage data nodes, copies and the",
   "leader. admin can do everything, and metrics can only read metrics.",
 ];
+
+const indexText = "index, data stream or prefix such as 'logs-*'; repeatable";
 
 export const accessCommands: readonly Command[] = [
   local({
@@ -82,9 +84,10 @@ export const accessCommands: readonly Command[] = [
     group: "token",
     name: "create",
     operands: ["NAME"],
-    flags: ["role", "expires", "overlap"],
+    flags: ["role", "index", "expires", "overlap"],
     flagTexts: {
-      role: "admin, operator, coordination, node, reader or metrics (required)",
+      role: "admin, operator, coordination, node, writer, reader, shipper or metrics (required)",
+      index: `${indexText} (all, or those of the existing token)`,
       expires: "time until the token expires, such as 30d (never)",
     },
     summary: "Create an access token, or a new secret for one",
@@ -93,13 +96,18 @@ export const accessCommands: readonly Command[] = [
       "read. If the token exists, its old secret stays valid for the time in --overlap. A token",
       "with the role node is valid only for the data node NAME.",
       ...rolesText,
+      "",
+      "With --index, a token can use only those indices: shipper adds documents, reader searches",
+      "them, and writer can also change documents and indices. Clients can send the secret as the",
+      "password of any user.",
     ],
-    read: (line): CreateTokenRequest => {
+    read: (line): NewToken => {
       const role = line.text("role");
       if (role === undefined) throw line.error("--role is required: the role of the token");
       return {
         name: line.operand(0),
         role,
+        indices: [...line.texts("index")],
         expires_in_ms: line.value("expires", durationMs(tokenMsMin, tokenMsMax)) ?? 0,
         overlap_ms: line.value("overlap", durationMs(0, tokenMsMax)) ?? overlapMsDefault,
       };
@@ -108,8 +116,24 @@ export const accessCommands: readonly Command[] = [
   }),
   online({
     group: "token",
+    name: "update",
+    operands: ["NAME"],
+    flags: ["index"],
+    flagTexts: { index: `${indexText} (required)` },
+    summary: "Replace the indices of an access token",
+    details: ["The secret stays valid. The scrolls and tasks of the token end."],
+    read: (line) => {
+      const indices = [...line.texts("index")];
+      if (indices.length === 0)
+        throw line.error("--index is required: name all indices of the token");
+      return { name: line.operand(0), indices };
+    },
+    run: async (options, context) => (await import("./tokens.js")).updateToken(options, context),
+  }),
+  online({
+    group: "token",
     name: "list",
-    summary: "List access tokens, their roles and expiry dates",
+    summary: "List access tokens, their roles, indices and expiry dates",
     run: async (_options, context) => (await import("./tokens.js")).listTokens(context),
   }),
   online({

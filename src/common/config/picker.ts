@@ -244,6 +244,14 @@ export function pickPlainTextRoles(
   return rolesDefault.off;
 }
 
+/** Returns the setting that lets clients without credentials use indices, with the value that ends this. */
+export function openingSettingOf({ tls, plainTextRoles }: MasterConfig): string | undefined {
+  if (tls.grpc.mode === "off") return "tls.mode: required";
+  const isOpen = tls.grpc.mode !== "required" || tls.http.mode !== "required";
+  const hasRole = plainTextRoles.some((role) => role !== "metrics");
+  return isOpen && hasRole ? "security.plain_text_roles: []" : undefined;
+}
+
 export function unsecuredBindText({
   bindAddr,
   bindAddrExplicit,

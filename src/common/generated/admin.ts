@@ -7,6 +7,7 @@ import type { AddMemberResponse as _quidditch_master_AddMemberResponse, AddMembe
 import type { AdminServiceClient as _quidditch_master_AdminServiceClient, AdminServiceDefinition as _quidditch_master_AdminServiceDefinition } from './quidditch/master/AdminService.js';
 import type { BackupSummary as _quidditch_master_BackupSummary, BackupSummary__Output as _quidditch_master_BackupSummary__Output } from './quidditch/master/BackupSummary.js';
 import type { ClusterEvent as _quidditch_master_ClusterEvent, ClusterEvent__Output as _quidditch_master_ClusterEvent__Output } from './quidditch/master/ClusterEvent.js';
+import type { CreateLimitedTokenRequest as _quidditch_master_CreateLimitedTokenRequest, CreateLimitedTokenRequest__Output as _quidditch_master_CreateLimitedTokenRequest__Output } from './quidditch/master/CreateLimitedTokenRequest.js';
 import type { CreateTokenRequest as _quidditch_master_CreateTokenRequest, CreateTokenRequest__Output as _quidditch_master_CreateTokenRequest__Output } from './quidditch/master/CreateTokenRequest.js';
 import type { CreateTokenResponse as _quidditch_master_CreateTokenResponse, CreateTokenResponse__Output as _quidditch_master_CreateTokenResponse__Output } from './quidditch/master/CreateTokenResponse.js';
 import type { Finding as _quidditch_master_Finding, Finding__Output as _quidditch_master_Finding__Output } from './quidditch/master/Finding.js';
@@ -49,6 +50,8 @@ import type { TransferLeadershipRequest as _quidditch_master_TransferLeadershipR
 import type { TransferLeadershipResponse as _quidditch_master_TransferLeadershipResponse, TransferLeadershipResponse__Output as _quidditch_master_TransferLeadershipResponse__Output } from './quidditch/master/TransferLeadershipResponse.js';
 import type { UpdateMemberRequest as _quidditch_master_UpdateMemberRequest, UpdateMemberRequest__Output as _quidditch_master_UpdateMemberRequest__Output } from './quidditch/master/UpdateMemberRequest.js';
 import type { UpdateMemberResponse as _quidditch_master_UpdateMemberResponse, UpdateMemberResponse__Output as _quidditch_master_UpdateMemberResponse__Output } from './quidditch/master/UpdateMemberResponse.js';
+import type { UpdateTokenRequest as _quidditch_master_UpdateTokenRequest, UpdateTokenRequest__Output as _quidditch_master_UpdateTokenRequest__Output } from './quidditch/master/UpdateTokenRequest.js';
+import type { UpdateTokenResponse as _quidditch_master_UpdateTokenResponse, UpdateTokenResponse__Output as _quidditch_master_UpdateTokenResponse__Output } from './quidditch/master/UpdateTokenResponse.js';
 import type { Upgrade as _quidditch_master_Upgrade, Upgrade__Output as _quidditch_master_Upgrade__Output } from './quidditch/master/Upgrade.js';
 import type { UpgradeObstacle as _quidditch_master_UpgradeObstacle, UpgradeObstacle__Output as _quidditch_master_UpgradeObstacle__Output } from './quidditch/master/UpgradeObstacle.js';
 
@@ -66,6 +69,7 @@ export interface ProtoGrpcType {
       BackupSummary: MessageTypeDefinition<_quidditch_master_BackupSummary, _quidditch_master_BackupSummary__Output>
       ClusterEvent: MessageTypeDefinition<_quidditch_master_ClusterEvent, _quidditch_master_ClusterEvent__Output>
       ControlPlane: EnumTypeDefinition
+      CreateLimitedTokenRequest: MessageTypeDefinition<_quidditch_master_CreateLimitedTokenRequest, _quidditch_master_CreateLimitedTokenRequest__Output>
       CreateTokenRequest: MessageTypeDefinition<_quidditch_master_CreateTokenRequest, _quidditch_master_CreateTokenRequest__Output>
       CreateTokenResponse: MessageTypeDefinition<_quidditch_master_CreateTokenResponse, _quidditch_master_CreateTokenResponse__Output>
       Finding: MessageTypeDefinition<_quidditch_master_Finding, _quidditch_master_Finding__Output>
@@ -110,6 +114,8 @@ export interface ProtoGrpcType {
       TransferLeadershipResponse: MessageTypeDefinition<_quidditch_master_TransferLeadershipResponse, _quidditch_master_TransferLeadershipResponse__Output>
       UpdateMemberRequest: MessageTypeDefinition<_quidditch_master_UpdateMemberRequest, _quidditch_master_UpdateMemberRequest__Output>
       UpdateMemberResponse: MessageTypeDefinition<_quidditch_master_UpdateMemberResponse, _quidditch_master_UpdateMemberResponse__Output>
+      UpdateTokenRequest: MessageTypeDefinition<_quidditch_master_UpdateTokenRequest, _quidditch_master_UpdateTokenRequest__Output>
+      UpdateTokenResponse: MessageTypeDefinition<_quidditch_master_UpdateTokenResponse, _quidditch_master_UpdateTokenResponse__Output>
       Upgrade: MessageTypeDefinition<_quidditch_master_Upgrade, _quidditch_master_Upgrade__Output>
       UpgradeObstacle: MessageTypeDefinition<_quidditch_master_UpgradeObstacle, _quidditch_master_UpgradeObstacle__Output>
     }

@@ -148,6 +148,7 @@ import type { SourceFilter as _quidditch_master_SourceFilter, SourceFilter__Outp
 import type { StuckCopy as _quidditch_master_StuckCopy, StuckCopy__Output as _quidditch_master_StuckCopy__Output } from './quidditch/master/StuckCopy.js';
 import type { SwapPrimaryCommand as _quidditch_master_SwapPrimaryCommand, SwapPrimaryCommand__Output as _quidditch_master_SwapPrimaryCommand__Output } from './quidditch/master/SwapPrimaryCommand.js';
 import type { TieringSettings as _quidditch_master_TieringSettings, TieringSettings__Output as _quidditch_master_TieringSettings__Output } from './quidditch/master/TieringSettings.js';
+import type { TokenLimits as _quidditch_master_TokenLimits, TokenLimits__Output as _quidditch_master_TokenLimits__Output } from './quidditch/master/TokenLimits.js';
 import type { UndeleteIndexRequest as _quidditch_master_UndeleteIndexRequest, UndeleteIndexRequest__Output as _quidditch_master_UndeleteIndexRequest__Output } from './quidditch/master/UndeleteIndexRequest.js';
 import type { UndeleteIndexResponse as _quidditch_master_UndeleteIndexResponse, UndeleteIndexResponse__Output as _quidditch_master_UndeleteIndexResponse__Output } from './quidditch/master/UndeleteIndexResponse.js';
 import type { UnregisterNodeRequest as _quidditch_master_UnregisterNodeRequest, UnregisterNodeRequest__Output as _quidditch_master_UnregisterNodeRequest__Output } from './quidditch/master/UnregisterNodeRequest.js';
@@ -327,6 +328,7 @@ export interface ProtoGrpcType {
       StuckCopy: MessageTypeDefinition<_quidditch_master_StuckCopy, _quidditch_master_StuckCopy__Output>
       SwapPrimaryCommand: MessageTypeDefinition<_quidditch_master_SwapPrimaryCommand, _quidditch_master_SwapPrimaryCommand__Output>
       TieringSettings: MessageTypeDefinition<_quidditch_master_TieringSettings, _quidditch_master_TieringSettings__Output>
+      TokenLimits: MessageTypeDefinition<_quidditch_master_TokenLimits, _quidditch_master_TokenLimits__Output>
       UndeleteIndexRequest: MessageTypeDefinition<_quidditch_master_UndeleteIndexRequest, _quidditch_master_UndeleteIndexRequest__Output>
       UndeleteIndexResponse: MessageTypeDefinition<_quidditch_master_UndeleteIndexResponse, _quidditch_master_UndeleteIndexResponse__Output>
       UnregisterNodeRequest: MessageTypeDefinition<_quidditch_master_UnregisterNodeRequest, _quidditch_master_UnregisterNodeRequest__Output>

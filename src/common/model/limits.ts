@@ -109,6 +109,7 @@ export const limits = {
    */
   tokensCountMax: 1_000,
   tokenNameLengthMax: 255,
+  tokenIndicesCountMax: 100,
   templatesCountMax: 2_000,
   templateNameLengthMax: 255,
   /** Characters in the bodies of all templates together. */

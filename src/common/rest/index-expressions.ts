@@ -13,6 +13,7 @@ import { type Match, Selection } from "./index-selection.js";
 import { indexPatternsMax } from "./limits.js";
 import { invalidRequest, RestError } from "./errors.js";
 import { flagOf, type Query } from "./parameters.js";
+import type { IndexLimit } from "../security/access/index-limit.js";
 
 export interface CatalogIndex {
   readonly state: "open" | "closed";
@@ -74,9 +75,11 @@ interface SelectionRules {
   readonly hasAliases: boolean;
   /** If false, data streams count as missing. Their backing indices are only hidden indices. */
   readonly hasStreams: boolean;
+  /** Only for a limited token. A forbidden name is an error, and no pattern matches it. */
+  readonly limit?: IndexLimit | undefined;
 }
 
-interface SelectionScope extends Pick<SelectionRules, "catalog" | "hasAliases"> {
+interface SelectionScope extends Pick<SelectionRules, "catalog" | "hasAliases" | "limit"> {
   /** Defaults to `hasAliases`. */
   readonly hasStreams?: boolean;
 }
@@ -89,20 +92,20 @@ interface SelectionScope extends Pick<SelectionRules, "catalog" | "hasAliases"> 
 export function* resolveExpression(
   expression: string,
   query: Query,
-  { catalog, hasAliases, hasStreams = hasAliases }: SelectionScope,
+  { hasAliases, hasStreams = hasAliases, ...scope }: SelectionScope,
 ): Steps<readonly SelectedIndex[]> {
   const kinds = expandWildcardsOf(query);
   const skipsMissing = flagOf(query, "ignore_unavailable");
   const allowsNone = query["allow_no_indices"] !== "false";
   const expands = kinds.has("open") || kinds.has("closed");
-  const rules = { catalog, kinds, expands, skipsMissing, allowsNone, hasAliases, hasStreams };
+  const rules = { ...scope, kinds, expands, skipsMissing, allowsNone, hasAliases, hasStreams };
   const parts = partsOf(expression);
   yield;
   const selection = yield* selectionOf(parts, rules);
   const selected: SelectedIndex[] = [];
   for (const name of selection.sortedNames()) {
     const aliases = selection.aliasesOf(name);
-    selected.push({ name, aliases, filter: filterOf(name, aliases, catalog) });
+    selected.push({ name, aliases, filter: filterOf(name, aliases, scope.catalog) });
     yield;
   }
   return selected;
@@ -193,7 +196,8 @@ function* matchesOfPart(name: string, rules: SelectionRules): Steps<Match[] | un
     if (matches === undefined && !rules.allowsNone) throw noSuchIndex(name);
     return matches ?? [];
   }
-  const { catalog } = rules;
+  const { catalog, limit } = rules;
+  limit?.require(name);
   if (catalog.indices.has(name)) return [{ index: name }];
   if (exists(name, rules)) {
     const alias = isStream(name, catalog) ? undefined : { name, isSpelledOut: true };
@@ -203,7 +207,9 @@ function* matchesOfPart(name: string, rules: SelectionRules): Steps<Match[] | un
   throw missingOrAliasError(name, catalog, "index_or_alias");
 }
 
-function exists(name: string, { catalog, hasAliases, hasStreams }: SelectionRules): boolean {
+function exists(name: string, rules: SelectionRules): boolean {
+  const { catalog, hasAliases, hasStreams, limit } = rules;
+  if (limit?.allows(name) === false) return false;
   if (catalog.indices.has(name)) return true;
   if (catalog.indexNamesOf(name).length === 0) return false;
   return isStream(name, catalog) ? hasStreams : hasAliases;
@@ -215,9 +221,15 @@ function isStream(name: string, catalog: IndexCatalog): boolean {
 }
 
 /** Returns undefined if no name matches, and an empty list if `kinds` excludes all matches. */
-function* matchesOf(
+function* matchesOf(pattern: string, rules: SelectionRules): Steps<Match[] | undefined> {
+  const indices = yield* indicesMatching(pattern, rules);
+  const members = rules.hasAliases ? yield* aliasMembersMatching(pattern, rules) : undefined;
+  return members === undefined ? indices : [...(indices ?? []), ...members];
+}
+
+function* indicesMatching(
   pattern: string,
-  { catalog, kinds, hasAliases, hasStreams }: SelectionRules,
+  { catalog, kinds, hasStreams, limit }: SelectionRules,
 ): Steps<Match[] | undefined> {
   const matches = globOf(pattern);
   const isVisible = isVisibleTo(pattern, kinds);
@@ -225,15 +237,26 @@ function* matchesOf(
   let hasMatch = false;
   for (const [name, index] of catalog.indices.entries()) {
     const matchesStream = hasStreams && index.stream !== undefined && matches(index.stream.name);
-    if (matchesStream || matches(name)) {
+    if ((matchesStream || matches(name)) && limit?.allowsIndex(name, index) !== false) {
       hasMatch = true;
       const isShown = matchesStream || isVisible(name, isHidden(index));
       if (kinds.has(index.state) && isShown) selected.push({ index: name });
     }
     yield;
   }
-  for (const alias of hasAliases ? catalog.aliasNames() : []) {
-    if (matches(alias) && !isStream(alias, catalog)) {
+  return hasMatch ? selected : undefined;
+}
+
+function* aliasMembersMatching(
+  pattern: string,
+  { catalog, kinds, limit }: SelectionRules,
+): Steps<Match[] | undefined> {
+  const matches = globOf(pattern);
+  const isVisible = isVisibleTo(pattern, kinds);
+  const selected: Match[] = [];
+  let hasMatch = false;
+  for (const alias of catalog.aliasNames()) {
+    if (matches(alias) && !isStream(alias, catalog) && limit?.allows(alias) !== false) {
       hasMatch = true;
       if (isVisible(alias, catalog.isHiddenAlias(alias)))
         selected.push(...membersOf(alias, catalog, kinds));

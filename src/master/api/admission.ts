@@ -10,6 +10,7 @@ import {
   connectionCaller,
   denialOf,
   isAllowed,
+  isLimited,
   nobody,
   type Permission,
   plainCaller,
@@ -27,6 +28,7 @@ import {
 import type { Clock } from "../../common/base/clock.js";
 import { TokenBuckets } from "../../common/base/token-buckets.js";
 import { changesPerCaller } from "./limits.js";
+import { routeDenialOf } from "../../common/security/access/limited-routes.js";
 
 export interface AdmissionRequest {
   readonly socket: Duplex;
@@ -44,6 +46,8 @@ export interface AdmissionRequest {
 export interface AdmissionDeps {
   /** Roles of clients that use plain text. */
   readonly plainRoles: readonly AccessRole[];
+  /** The setting that lets a client without credentials use all indices, if there is one. */
+  readonly openingSetting?: string | undefined;
   readonly tokenOf?: (secret: string) => TokenVerdict;
   /** Checks the value of the header `clientChainField`. */
   readonly certifiedClient?: (chain: string) => Caller | undefined;
@@ -81,8 +85,10 @@ export class Admission {
     const connected = connectionCaller(socket) ?? this.#plainCaller;
     if (permission === "open") return connected;
     const caller = this.#tokenCaller(request) ?? this.#forwardedCaller(connected, request);
+    const denial = isLimited(caller) ? routeDenialOf(caller, name) : undefined;
+    if (denial !== undefined) throw this.#deny(request, caller, denial);
     if (permission !== undefined) {
-      if (isAllowed(caller, permission)) {
+      if (isLimited(caller) || isAllowed(caller, permission)) {
         const refused = this.#deps.rates?.refusalOf(caller, permission, socket);
         if (refused === undefined) return caller;
         throw this.#deny(request, caller, refused);
@@ -92,16 +98,24 @@ export class Admission {
     throw this.#deny(request, caller, refusal(caller, name, permission));
   }
 
+  get openingSetting(): string | undefined {
+    return this.#deps.openingSetting;
+  }
+
   /** Returns the caller that has this secret, or a caller without TLS if the secret is empty. */
   identify(secret: string): TokenVerdict {
     if (secret === "") return { kind: "caller", caller: this.#plainCaller };
     return this.#deps.tokenOf?.(secret) ?? { kind: "unknown" };
   }
 
-  /** False if the caller's token has expired or was revoked since `admit` accepted it. */
+  /** False if the caller's token has expired, or was revoked or limited, since `admit` accepted it. */
   isValid(caller: Caller): boolean {
     const secret = this.#bearerTokens.get(caller);
-    return secret === undefined || this.#deps.tokenOf?.(secret).kind === "caller";
+    if (secret === undefined) return true;
+    const verdict = this.#deps.tokenOf?.(secret);
+    return (
+      verdict?.kind === "caller" && verdict.caller.limits?.revision === caller.limits?.revision
+    );
   }
 
   #deny(

@@ -78,6 +78,7 @@ import { handOverWaitMs } from "../cluster/limits.js";
 import { DaemonTls } from "./daemon-tls.js";
 import { withMemoryLimits } from "./memory.js";
 import { descriptorSetFile } from "../../common/net/protocol/load.js";
+import { openingSettingOf } from "../../common/config/picker.js";
 
 /** Time after a stop signal at which the process exits, even if the shutdown has not finished. */
 const stopBudgetMs = 1900;
@@ -377,6 +378,7 @@ function depsOfServers(
     self,
     admission: new Admission({
       plainRoles: config.plainTextRoles,
+      openingSetting: openingSettingOf(config),
       tokenOf: (secret) => tokens.tokenOf(controlPlane.local().state, secret),
       certifiedClient: (chain) => tls.certifiedHttpClient(chain),
       isUnsecuredMember: (address) => tls.isUnsecuredMember(address),

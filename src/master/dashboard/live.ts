@@ -136,7 +136,11 @@ export class Refusal extends Error {
 /** @throws Refusal for an error status, or the error of `fetch` if there is no response. */
 async function fetchJson<T>(path: string, signal: AbortSignal): Promise<T> {
   const token = sessionStorage.getItem(tokenKey);
-  const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+  // With `X-Requested-With`, a 401 opens no dialog for a password.
+  const headers = {
+    "x-requested-with": "fetch",
+    ...(token !== null && { authorization: `Bearer ${token}` }),
+  };
   const response = await fetch(`_dashboard/${path}`, {
     headers,
     signal: AbortSignal.any([signal, AbortSignal.timeout(responseMsMax)]),

@@ -133,11 +133,13 @@ export const featureVersions = {
   diskFormat3: 26,
   /** `httpAddress` of nodes, and the capability `http_address`. */
   httpAddresses: 27,
+  /** The roles `shipper` and `writer`, `indices` in `token.set`, and `token.limit`. */
+  limitedTokens: 28,
 } as const;
 
 export type Feature = keyof typeof featureVersions;
 
-export const featureVersionMax = 27;
+export const featureVersionMax = 28;
 
 export function featureVersionProblem(version: number): string | undefined {
   const what = `feature version ${String(version)}`;

@@ -109,6 +109,7 @@ export const accessCacheMs = 10_000;
 /** The same while no master responds. */
 export const accessCacheMsMax = 600_000;
 export const accessCacheCountMax = 10_000;
+export const loggedDenials = { burst: 10, perSecond: 1 } as const;
 /** Interval at which a node fetches the roles of anonymous clients, if they are not in its cache. */
 export const accessCheckMs = 1000;
 /** Time without data after which a forwarded request is given up. */

@@ -4,11 +4,13 @@ import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom
 import type { AssembledNode } from "../library/assembly.js";
 import type { StoredCopy } from "../library/replication/stored-copy.js";
 import { ownSizing } from "./sizing.js";
+import { type DenialReason, denialReasons } from "./cluster/denials.js";
 
 export interface NodeMetrics {
   readonly registry: Registry;
   httpRequest(method: string, path: string, status: number, seconds: number): void;
   grpcCall(method: string, code: string): void;
+  readonly denial: (reason: DenialReason) => void;
 }
 
 export interface MetricsDeps extends Pick<AssembledNode, "copies" | "security"> {
@@ -38,8 +40,18 @@ export function createMetrics(deps: MetricsDeps): NodeMetrics {
     labelNames: ["method", "code"],
     registers,
   });
+  const denials = new Counter({
+    name: `${prefix}denials_total`,
+    help: "Denied requests, and denied names in bulk requests",
+    labelNames: ["reason"],
+    registers,
+  });
+  for (const reason of denialReasons) denials.inc({ reason }, 0);
   return {
     registry,
+    denial: (reason) => {
+      denials.inc({ reason });
+    },
     httpRequest: (method, path, status, seconds) => {
       durations.observe({ method, path, status }, seconds);
     },

@@ -26,6 +26,8 @@ import { MemoryBudget } from "./requests/memory-budget.js";
 import { ReadAhead } from "./scrolls/read-ahead.js";
 import { ownSizing } from "./sizing.js";
 import { createSqliteEngine } from "./sqlite/engine.js";
+import { Denials } from "./cluster/denials.js";
+import { type HasLostRevision, Owners } from "./cluster/owners.js";
 
 export interface RunningNode {
   /** gRPC address, as `host:port`. */
@@ -57,7 +59,9 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   const phase: Phase = { isRegistered: false, isStopping: false, coordinationCallMs: undefined };
   const mappings = Promise.withResolvers<Mappings>();
   const httpAddress = Promise.withResolvers<string | undefined>();
+  const owners = new Owners(clock);
   const engine = createSqliteEngine({
+    watchOwner: owners.watch,
     rulesOf: async (index) => (await mappings.promise).of(index),
     onRebuildError: (error) => {
       log.warn(
@@ -78,7 +82,8 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
       linger: () => sleep(phase.coordinationCallMs === undefined ? 0 : coordinationLingerMs),
     },
   );
-  const clientDeps = clientDepsOf(node, log, phase, config);
+  const clientDeps = clientDepsOf(node, { log, phase, owners }, config);
+  owners.keepChecking(revisionCheckOf(node), node.stopping).catch(onFatal);
   const onCoordinationCall = (): void => {
     phase.coordinationCallMs = clock.monotonicMs();
   };
@@ -143,10 +148,20 @@ function withCoordinationAge(calls: DataCalls, phase: Phase): DataCalls {
   };
 }
 
+function revisionCheckOf({ masters, stopping: signal }: AssembledNode): HasLostRevision {
+  return async (name, revision) => {
+    const [request, limits] = [
+      { checked_name: name, revision },
+      { deadlineMs: masterCallMs, signal },
+    ];
+    const response = await masters.tryEach((link) => link.call("GetAccess", request, limits));
+    return response.has_lost_revision;
+  };
+}
+
 function clientDepsOf(
   node: AssembledNode,
-  log: Logger,
-  phase: Phase,
+  { log, phase, owners }: { readonly log: Logger; readonly phase: Phase; readonly owners: Owners },
   config: NodeConfig,
 ): HttpDeps {
   const { version = "", nodeId } = config.node;
@@ -158,19 +173,23 @@ function clientDepsOf(
     return view.isKnown ? undefined : "no master has sent the cluster state yet";
   };
   const limits = { deadlineMs: masterCallMs, signal: node.stopping };
-  const access = new ClientAccess(
-    (token) => masters.tryEach((link) => link.call("GetAccess", { token }, limits)),
-    clock,
-  );
   const budget = new MemoryBudget();
   const isReady = (): boolean => notReady() === undefined;
   const metrics = createMetrics({ ...node, version, isReady, heldBytes: () => budget.heldBytes });
+  const denials = new Denials(clock, log, metrics.denial);
+  const access = new ClientAccess(
+    (token) =>
+      masters.tryEach((link) => link.call("GetAccess", { token, knows_limits: true }, limits)),
+    clock,
+    denials,
+  );
   return {
     self: { nodeId, advertised: config.http.advertised },
     router,
     view,
     barrier,
     access,
+    denials,
     budget,
     metrics,
     notReady,
@@ -178,7 +197,7 @@ function clientDepsOf(
     log,
     peers: node.peers,
     stopping: node.stopping,
-    tasks: new Tasks(node.handle.nodeId, clock, log),
+    tasks: new Tasks(node.handle.nodeId, clock, log, owners.watch),
     readAhead: new ReadAhead(clock, budget),
     mappings: new Mappings(node),
     names: new IndexNames(node),

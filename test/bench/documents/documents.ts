@@ -10,6 +10,7 @@ import { benchReplicated } from "./replicated.js";
 import { benchSnapshots } from "./snapshots.js";
 import { benchLoads } from "./week/loads.js";
 import { benchWeek } from "./week/week.js";
+import { benchTokens } from "./tokens.js";
 
 const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
   week: benchWeek,
@@ -20,6 +21,7 @@ const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
   dashboard: benchDashboard,
   snapshots: benchSnapshots,
   pauses: benchPauses,
+  tokens: benchTokens,
 };
 
 /** `--only` has names of parts, and `quidditch` for a run without OpenSearch, separated by commas. */

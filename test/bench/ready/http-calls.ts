@@ -8,9 +8,14 @@ const agent = new Agent({ keepAlive: true });
  *
  * @throws Error if the status is not 2xx.
  */
-export function callHttp(method: string, url: string, body?: unknown): Promise<string> {
+export function callHttp(
+  method: string,
+  url: string,
+  body?: unknown,
+  further: Readonly<Record<string, string>> = {},
+): Promise<string> {
   const text = body === undefined || Buffer.isBuffer(body) ? body : JSON.stringify(body);
-  const headers = text === undefined ? {} : { "content-type": "application/json" };
+  const headers = text === undefined ? further : { ...further, "content-type": "application/json" };
   return new Promise((resolve, reject) => {
     const sent = request(url, { agent, method, headers }, (response) => {
       const pieces: Buffer[] = [];

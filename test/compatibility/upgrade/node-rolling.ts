@@ -32,6 +32,7 @@ import { requireNewFeatures, requireNodeHint, requireUpgradeHints } from "./new-
 import type { RollingOptions } from "./rolling.js";
 import { UnmappedKeys } from "./unmapped-keys.js";
 import type { Writers } from "./writers.js";
+import { checkLimitedTokens } from "./limited-tokens.js";
 
 const nodeIds = ["n1", "n2", "n3"];
 const documentsPerStepCountMin = 30;
@@ -70,6 +71,7 @@ const startByProgram: Readonly<Record<string, Start>> = {
 /** Runs once for each data node that the old build has. Returns what went wrong. */
 export async function rollNodes(options: RollingOptions): Promise<readonly string[]> {
   const problems: string[] = [];
+  let isFrom07 = false;
   for (const [name, start] of Object.entries(startByProgram)) {
     const oldNode = join(dirname(options.oldProgram), name);
     if (!existsSync(oldNode)) continue;
@@ -83,12 +85,18 @@ export async function rollNodes(options: RollingOptions): Promise<readonly strin
       for (const master of cluster.masters) master.program = options.oldProgram;
       cluster.startAll();
       started = await start(cluster, oldNode);
+      const { current } = await featureVersionsOf([cluster.grpcAddress(0)]);
+      isFrom07 ||= current >= featureVersions.diskFormats;
       problems.push(...(await rollThrough(cluster, started, name, options)));
     } finally {
       await started?.clients.stop();
       started?.clients.close();
       await cluster.close();
     }
+  }
+  if (isFrom07) {
+    await checkLimitedTokens(options);
+    options.say("the old masters and nodes reject a limited token");
   }
   return problems;
 }

@@ -27,6 +27,7 @@ import { httpClientsCount, httpTimeoutMs, rewritePauseMs, thinkMs } from "./limi
 import type { Recorder } from "./recorder.js";
 import { isSameShard, replicatedShards, type ShardPlace } from "./shard-routing.js";
 import { Transfers } from "./transfers.js";
+import { createLimitedToken, leakOf } from "./limited-token.js";
 
 /** Numbers of replicas. With two, a shard survives a second promotion. */
 const indices = { paired: 1, tripled: 2 };
@@ -81,6 +82,10 @@ export class HttpDocuments {
       if (await createOnce(grpcAddress(member.place), { recorder, name, replicasCount })) continue;
       throw new Error(`the index ${name} was not created`);
     }
+    this.#client.headers = await createLimitedToken(
+      grpcAddress(member.place),
+      Object.keys(indices),
+    );
     await this.#untilStarted();
   }
 
@@ -105,6 +110,8 @@ export class HttpDocuments {
     while (!stop.aborted) {
       await wait(rewritePauseMs);
       const index = this.#anyOf(Object.keys(indices));
+      const leak = await leakOf(this.#client, this.#anyUrl(), Object.keys(indices));
+      if (leak !== undefined) this.#findings.add(leak);
       for (const line of [`POST /${index}/_forcemerge?only_expunge_deletes`, countLine(index)]) {
         const response = await this.#client.send(this.#anyUrl(), line).catch(() => undefined);
         if (response?.status === 400 || response?.status === 500)

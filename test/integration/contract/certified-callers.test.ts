@@ -156,5 +156,6 @@ it("an HTTP caller may use only the routes that its certificate's role allows", 
     ask("/_cat/nodes", "node"),
     ask("/metrics", "reader"),
   ]);
-  expect(answers).toEqual(["200", "401 Bearer", "401 Bearer", "403", "200", "200"]);
+  const challenge = '401 Basic realm="quidditch", Bearer';
+  expect(answers).toEqual(["200", challenge, challenge, "403", "200", "200"]);
 });

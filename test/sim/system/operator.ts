@@ -246,7 +246,12 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
     const mapping = JSON.stringify({ properties: { [`f${String(no)}`]: { type: "keyword" } } });
     return scene.propose({ kind: "index.mappings", name: pick(random, indexNames), mapping });
   },
-  "token.set": (scene, { random }) => scene.propose(tokenSet("t", random.below(16).toString(16))),
+  "token.set": (scene, { random }) => {
+    const limited = chance(random, 0.5) && { indices: [pick(random, indexNames)] };
+    return scene.propose(tokenSet("t", random.below(16).toString(16), { ...limited }));
+  },
+  "token.limit": (scene, { random }) =>
+    scene.propose({ kind: "token.limit", name: "t", indices: [`${pick(random, indexNames)}*`] }),
   "token.delete": (scene) => scene.propose({ kind: "token.delete", name: "t" }),
   "template.set": (scene) =>
     scene.propose({ kind: "template.set", ...template, body: '{"template":{}}', mustBeNew: false }),

@@ -8,10 +8,10 @@ import { text } from "node:stream/consumers";
 
 import { ChannelCredentials } from "@grpc/grpc-js";
 
-import { accessRoles } from "../../../src/common/base/access-role.js";
+import { accessRoles, type LimitedRole } from "../../../src/common/base/access-role.js";
 import { CertificateAuthority, fileNames } from "../../../src/common/security/tls/authority.js";
 import type { Role } from "../../../src/common/security/tls/identity.js";
-import { runAdmin } from "../admin-program.js";
+import { type AdminRun, runAdmin } from "../admin-program.js";
 import { ProcessCluster, type StartedNode } from "../process-cluster.js";
 import { eventually } from "../processes.js";
 
@@ -90,25 +90,37 @@ export interface SecuritySetup {
   readonly cluster: ProcessCluster;
   readonly credentials: Credentials;
   readonly auditFile: string;
+  /** Runs quidditch-admin with the role `admin`. */
+  readonly admin: (...args: string[]) => Promise<AdminRun>;
 }
 
 /** Starts one master, with `settings` added to its configuration. Creates a token per role. */
 export async function startSecured(mode: TlsMode, settings: object = {}): Promise<SecuritySetup> {
-  const cluster = await ProcessCluster.create(1);
+  return secure(await ProcessCluster.create(1), mode, settings);
+}
+
+/** Like {@link startSecured}, with any number of prepared masters. */
+export async function secure(
+  cluster: ProcessCluster,
+  mode: TlsMode,
+  settings: object = {},
+): Promise<SecuritySetup> {
   const credentials = new Credentials(join(cluster.directory, "tls"));
   const auditFile = join(cluster.directory, "audit.log");
-  const { ca, cert, key, revoked } = credentials.issue("master", "m1");
-  const tls = { mode, ca_file: ca, cert_file: cert, key_file: key, revoked_file: revoked };
-  const configFile = join(cluster.directory, "master.json");
-  const config = { ...(mode !== "off" && { tls }), audit: { file: auditFile } };
-  writeFileSync(configFile, JSON.stringify({ ...config, ...settings }));
-  cluster.startAll(["--config", configFile]);
-  const admin = credentials.issue("admin", "setup");
-  const tlsFlags = mode === "off" ? [] : ["--ca", ca, "--cert", admin.cert, "--key", admin.key];
+  for (const master of cluster.masters) {
+    const { ca, cert, key, revoked } = credentials.issue("master", master.name);
+    const tls = { mode, ca_file: ca, cert_file: cert, key_file: key, revoked_file: revoked };
+    const configFile = join(cluster.directory, `${master.name}.json`);
+    const config = { ...(mode !== "off" && { tls }), audit: { file: auditFile } };
+    writeFileSync(configFile, JSON.stringify({ ...config, ...settings }));
+    master.start(["--config", configFile]);
+  }
+  const { ca, cert, key } = credentials.issue("admin", "setup");
+  const tlsFlags = mode === "off" ? [] : ["--ca", ca, "--cert", cert, "--key", key];
+  const admin: SecuritySetup["admin"] = (...args) =>
+    runAdmin("--endpoint", cluster.grpcAddress(0), ...tlsFlags, ...args);
   const tryAsAdmin = (...args: string[]): Promise<string | undefined> =>
-    runAdmin(...args, "--endpoint", cluster.grpcAddress(0), ...tlsFlags).then(({ code, stdout }) =>
-      code === 0 ? stdout : undefined,
-    );
+    admin(...args).then(({ code, stdout }) => (code === 0 ? stdout : undefined));
   const noDiskLimits = "cluster.routing.allocation.disk.threshold_enabled=false";
   const putSettings = (): Promise<unknown> => tryAsAdmin("settings", "set", noDiskLimits);
   await eventually("the master is ready", putSettings, 60_000);
@@ -118,7 +130,7 @@ export async function startSecured(mode: TlsMode, settings: object = {}): Promis
     credentials.tokenSecrets.set(role, secret);
   });
   await Promise.all(tokenCreations);
-  return { cluster, credentials, auditFile };
+  return { cluster, credentials, auditFile, admin };
 }
 
 export async function addSecuredNode(
@@ -152,4 +164,17 @@ export async function sendAs(
   request.end(body && JSON.stringify(body));
   const [response] = (await once(request, "response")) as [IncomingMessage];
   return { status: response.statusCode ?? 0, text: await text(response) };
+}
+
+/** Creates a limited token, and returns its secret. */
+export async function createLimitedToken(
+  { admin }: Pick<SecuritySetup, "admin">,
+  role: LimitedRole,
+  ...indices: readonly string[]
+): Promise<string> {
+  const flags = ["--role", role, ...indices.flatMap((index) => ["--index", index])];
+  const { stdout, stderr } = await admin("token", "create", `limited-${role}`, ...flags);
+  const secret = /qm_\S+/.exec(stdout)?.[0];
+  if (secret === undefined) throw new Error(`no token was created: ${stderr}`);
+  return secret;
 }

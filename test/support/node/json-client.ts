@@ -7,6 +7,8 @@ import type { JsonResponse } from "./http-requests.js";
 export class JsonClient {
   readonly #agent = new Agent({ keepAlive: true });
   readonly #timeoutMs: number;
+  /** Sent with each request. */
+  headers: Readonly<Record<string, string>> = {};
 
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
@@ -18,7 +20,7 @@ export class JsonClient {
    */
   send<Body>(url: string, route: string, body?: object): Promise<JsonResponse<Body> | undefined> {
     const [method, path = ""] = route.split(" ");
-    const headers = body === undefined ? {} : { "content-type": "application/json" };
+    const headers = { ...this.headers, ...(body && { "content-type": "application/json" }) };
     const signal = AbortSignal.timeout(this.#timeoutMs);
     return new Promise((resolve, reject) => {
       const options = { method, headers, signal, agent: this.#agent };

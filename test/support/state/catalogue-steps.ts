@@ -39,15 +39,8 @@ export function catalogueCommand(
       const mapping = JSON.stringify({ properties: { [`f${String(detailRoll)}`]: { type } } });
       return { kind: "index.mappings", name: indexName, mapping };
     }
-    case "token": {
-      const name = `t${String(nameRoll % 3)}`;
-      if (actionRoll === 0) return { kind: "token.delete", name };
-      const expiresAtMs = detailRoll < 4 ? 0 : nowMs + 20 * detailRoll; // 0 means never.
-      const formerUntilMs = nowMs + 30 * (detailRoll % 4); // Expiry of the previous secret.
-      const role = roles[detailRoll % 2] ?? "reader";
-      const hashDigit = actionRoll.toString(16);
-      return tokenSet(name, hashDigit, { role, expiresAtMs, formerUntilMs });
-    }
+    case "token":
+      return tokenCommand(`t${String(nameRoll % 3)}`, [actionRoll, detailRoll], indexName, nowMs);
     case "template": {
       const isComponent = detailRoll % 2 === 0;
       const template = isComponent ? "component" : "index";
@@ -73,4 +66,21 @@ function aliasAction(indexName: string, alias: string, roll: number, detail: num
   };
   // The tests also have an index "books", so an alias with this name provokes a conflict.
   return { action: "add", indexName, alias: variant === 7 ? "books" : alias, filter: "", options };
+}
+
+function tokenCommand(
+  name: string,
+  [actionRoll, detailRoll]: readonly [number, number],
+  indexName: string,
+  nowMs: number,
+): Command {
+  if (actionRoll === 0) return { kind: "token.delete", name };
+  const indices = [`${indexName}*`];
+  if (actionRoll === 1) return { kind: "token.limit", name, indices };
+  const expiresAtMs = detailRoll < 4 ? 0 : nowMs + 20 * detailRoll; // 0 means never.
+  const formerUntilMs = nowMs + 30 * (detailRoll % 4); // Expiry of the previous secret.
+  const role = roles[detailRoll % 2] ?? "reader";
+  const hashDigit = actionRoll.toString(16);
+  const limited = actionRoll === 2 && { role: "writer" as const, indices };
+  return tokenSet(name, hashDigit, { role, expiresAtMs, formerUntilMs, ...limited });
 }

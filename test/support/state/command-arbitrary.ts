@@ -6,6 +6,7 @@ import type { Assignment } from "../../../src/master/state/commands/shard-assign
 import type { Command } from "../../../src/master/state/commands.js";
 import type { FieldMapping } from "../../../src/common/model/model.js";
 import { featureVersionMax } from "../../../src/master/state/versions.js";
+import { tokenRoles } from "../../../src/common/base/access-role.js";
 
 // "__proto__" and -0 are included because they are easily lost in objects and in JSON.
 const text = fc.oneof(fc.string({ unit: "binary", maxLength: 8 }), fc.constant("__proto__"));
@@ -52,7 +53,7 @@ const fieldMapping: Arbitrary<FieldMapping> = fc.letrec<{ field: FieldMapping }>
 })).field;
 
 const mappings = fc.oneof(dictionary(fieldMapping), text); // gRPC fields, or OpenSearch's JSON.
-const role = fc.constantFrom("admin", "operator", "coordination", "node", "reader", "metrics");
+const role = fc.constantFrom(...tokenRoles);
 const template = fc.constantFrom("index", "component", "legacy");
 const aliasOptions = fields(
   {},
@@ -417,14 +418,11 @@ const fieldsByKind: { readonly [K in Command["kind"]]: Arbitrary<Omit<CommandOf<
     policyVersion: count,
     step: lifecycleStep,
   }),
-  "token.set": fc.record({
-    name: text,
-    role,
-    hash: text,
-    expiresAtMs: count,
-    createdBy: text,
-    formerUntilMs: count,
-  }),
+  "token.set": fields(
+    { name: text, role, hash: text, expiresAtMs: count, createdBy: text, formerUntilMs: count },
+    { indices: shortList(text) },
+  ),
+  "token.limit": fc.record({ name: text, indices: shortList(text) }),
   "token.delete": fc.record({ name: text }),
   "template.set": fc.record({ template, name: text, body: text, mustBeNew: flag }),
   "template.delete": fc.record({ template, names: shortList(text) }),

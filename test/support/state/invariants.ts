@@ -546,6 +546,9 @@ function checkTokens({ tokens }: ClusterState): string[] {
   const hashes = new Set<string>();
   for (const [name, token] of tokens.entries()) {
     if (token.name !== name) problems.push(`token ${name} is under another name`);
+    const canBeLimited = ["shipper", "reader", "writer"].includes(token.role);
+    if (token.limits === undefined ? canBeLimited && token.role !== "reader" : !canBeLimited)
+      problems.push(`the indices of token ${name} do not fit its role`);
     // The placeholder for a missing previous secret is unique, and so never counts as shared.
     for (const hash of [token.hash, token.former?.hash ?? `placeholder of ${name}`]) {
       if (hashes.has(hash)) problems.push(`token ${name} shares a secret`);

@@ -225,6 +225,8 @@ const table = {
   MoveCluster: { permission: "administer", runsOn: "receiver", retry: "by-client", isPolled: true },
   RewriteLog: { permission: "administer", runsOn: "receiver" },
   CreateToken: { permission: "administer", runsOn: "receiver" },
+  CreateLimitedToken: { permission: "administer", runsOn: "receiver" },
+  UpdateToken: { permission: "administer", runsOn: "receiver" },
   ListTokens: { permission: "administer", runsOn: "receiver", retry: "by-client", audit: "none" },
   RevokeToken: { permission: "administer", runsOn: "receiver" },
   ReadBackup: { permission: "administer", runsOn: "receiver" },

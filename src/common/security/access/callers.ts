@@ -2,10 +2,12 @@
  * Callers (the clients and masters that send requests), their roles, and the permissions of each
  * role. permissions.ts lists the permission that each method requires.
  */
+import type { IncomingHttpHeaders } from "node:http";
 import type { Duplex } from "node:stream";
 
-import { type AccessRole, accessRoles } from "../../base/access-role.js";
+import { type AccessRole, accessRoles, type LimitedRole } from "../../base/access-role.js";
 import { MasterError } from "../../base/errors.js";
+import type { TokenLimits } from "../../model/access-token.js";
 
 /** A caller without a certificate or token, on a listener that requires TLS. */
 export const nobody: Caller = { name: "nobody", via: "nobody", roles: [] };
@@ -75,6 +77,14 @@ export interface Caller {
   readonly nodeId?: string;
   /** True for a master, which may forward the calls of others. */
   readonly isMember?: true;
+  /** Set for a limited token. It has no `roles`, so only limited-routes.ts allows it anything. */
+  readonly limits?: TokenLimits & { readonly role: LimitedRole };
+}
+
+export type LimitedCaller = Caller & Required<Pick<Caller, "limits">>;
+
+export function isLimited(caller: Caller): caller is LimitedCaller {
+  return caller.limits !== undefined;
 }
 
 const reading = ["metrics", "read", "read_documents"] as const;
@@ -95,6 +105,10 @@ export function mayActAsNode({ nodeId: own }: Caller, nodeId: string): boolean {
 
 export function isAllowed({ roles }: Caller, permission: Permission): boolean {
   return permission === "open" || roles.some((role) => permissionsOf[role].has(permission));
+}
+
+export function mayReadDocuments(caller: Caller): boolean {
+  return isLimited(caller) ? caller.limits.role !== "shipper" : isAllowed(caller, "read_documents");
 }
 
 export function leastRoleFor(permission: Exclude<Permission, "open">): AccessRole {
@@ -120,12 +134,25 @@ export function denialOf(
 }
 
 /**
- * Returns the token in the header `Authorization`. Other credentials are ignored, because
- * OpenSearch clients and scrapers send theirs to every server.
+ * Returns the token in the header `Authorization`, where it can also be the password of any user.
+ * Other credentials are ignored, because OpenSearch clients and scrapers send theirs to every server.
  */
-export function secretOf(header: string | undefined): string | undefined {
-  return /^Bearer +(qm_\S*) *$/i.exec(header ?? "")?.[1];
+export function secretOf(header = ""): string | undefined {
+  const [, encoded] = /^Basic +(\S+) *$/i.exec(header) ?? [];
+  if (encoded === undefined) return /^Bearer +(qm_\S*) *$/i.exec(header)?.[1];
+  return /:(qm_[\w-]{43})\s*$/.exec(Buffer.from(encoded, "base64").toString("latin1"))?.[1];
 }
+
+/**
+ * Returns the values of `WWW-Authenticate`. Many clients send a password only after the challenge
+ * `Basic`. A browser would open a dialog for it, so our pages send `X-Requested-With`.
+ */
+export function challengesFor(headers: IncomingHttpHeaders): string[] {
+  const isFromPage = headers[requestedWithField] !== undefined;
+  return isFromPage ? ["Bearer"] : ['Basic realm="quidditch"', "Bearer"];
+}
+
+export const requestedWithField = "x-requested-with";
 
 const callerKey = Symbol("caller");
 

@@ -5,6 +5,8 @@
  */
 import { hash, randomBytes, timingSafeEqual } from "node:crypto";
 
+import { accessRoles, limitedRoleOf } from "../../base/access-role.js";
+import { assertDefined } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
 import { PersistentMap } from "../../base/persistent-map.js";
 import type { AccessToken } from "../../model/access-token.js";
@@ -44,6 +46,16 @@ export function hashOfSecret(secret: string): string {
   return hash("sha256", secret, "hex");
 }
 
+function callerOf({ name, role, limits }: AccessToken): Caller {
+  const caller: Caller = { name, via: "token", roles: [] };
+  if (limits !== undefined) {
+    const limited = assertDefined(limitedRoleOf(role), "only these roles have limits");
+    return { ...caller, limits: { ...limits, role: limited } };
+  }
+  const roles = accessRoles.filter((one) => one === role);
+  return role === "node" ? { ...caller, roles, nodeId: name } : { ...caller, roles };
+}
+
 /** Resolves secrets to callers, without expiring tokens early if the wall clock jumps by hours. */
 export class TokenReader {
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
@@ -61,10 +73,8 @@ export class TokenReader {
     const hexHash = hashOfSecret(secret);
     const known = this.#find(hexHash);
     if (known === undefined) return { kind: "unknown" };
-    const { name, role } = known.token;
-    if (this.#isExpired(known)) return { kind: "expired", name };
-    const caller: Caller = { name, via: "token", roles: [role] };
-    return { kind: "caller", caller: role === "node" ? { ...caller, nodeId: name } : caller };
+    if (this.#isExpired(known)) return { kind: "expired", name: known.token.name };
+    return { kind: "caller", caller: callerOf(known.token) };
   }
 
   #find(hexHash: string): KnownSecret | undefined {

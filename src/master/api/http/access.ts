@@ -9,7 +9,11 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { MasterError } from "../../../common/base/errors.js";
 import { peerNameOf } from "../../../common/base/host-port.js";
 import { isFromThisHost, type OriginOptions } from "../../../common/rest/origins.js";
-import { type Caller, connectionCaller } from "../../../common/security/access/callers.js";
+import {
+  type Caller,
+  challengesFor,
+  connectionCaller,
+} from "../../../common/security/access/callers.js";
 import type { Audit } from "../../../common/security/audit/audit-log.js";
 import type { ChangeFacts } from "../../../common/security/audit/audited-change.js";
 import type { Admission } from "../admission.js";
@@ -73,7 +77,8 @@ export function checkPermissions(
       });
     } catch (thrown) {
       const error = MasterError.from(thrown);
-      if (error.code === "unauthenticated") reply.header("www-authenticate", "Bearer");
+      if (error.code === "unauthenticated")
+        reply.header("www-authenticate", challengesFor(raw.headers));
       const { retryAfterMs } = error.details;
       if (typeof retryAfterMs === "number") reply.header("retry-after", retryAfterMs / 1000);
       done(error);

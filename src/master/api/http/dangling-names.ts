@@ -16,6 +16,8 @@ import { danglingAliasesKeptMs, danglingAliasesWaitMs } from "../limits.js";
 import type { AllocationDeps } from "../operations/allocation-deps.js";
 import { LocalApi } from "../operations/local-api.js";
 import { pause } from "../../../common/host/pause.js";
+import { limitFor } from "../operations/limited-state.js";
+import type { Caller } from "../../../common/security/access/callers.js";
 
 interface Dangling {
   readonly indexName: string;
@@ -28,10 +30,10 @@ type Aliases = ReadonlyMap<string, string>;
 
 export function reserveDanglingNames(app: FastifyInstance, deps: AllocationDeps): void {
   const names = new DanglingNames(deps);
-  app.addHook("onRequest", ({ headers, params }, _reply, done) => {
+  app.addHook("onRequest", ({ headers, params, caller }, _reply, done) => {
     const { index } = params as { readonly index?: string };
     if (headers[forWriteField] === undefined || index === undefined) done();
-    else names.errorFor(index).then(done, done);
+    else names.errorFor(index, caller).then(done, done);
   });
 }
 
@@ -43,8 +45,10 @@ class DanglingNames {
     this.#deps = deps;
   }
 
-  async errorFor(name: string): Promise<RestError | undefined> {
+  async errorFor(name: string, caller: Caller): Promise<RestError | undefined> {
     const { state } = this.#deps.controlPlane.local();
+    const limit = limitFor(caller, state);
+    if (limit?.allows(name) === false) return undefined;
     if (state.indices.has(name) || indexNamesOfAlias(state, name).length > 0) return undefined;
     const all = danglingIn(state);
     let owner = all.find(
@@ -54,7 +58,10 @@ class DanglingNames {
       const ownerName = (await this.#aliases()).get(name);
       owner = all.find(({ indexName }) => indexName === ownerName);
     }
-    return owner && reservedNameError(name, owner);
+    if (owner === undefined) return undefined;
+    if (limit?.covers(owner.indexName) !== false) return reservedNameError(name, owner);
+    const text = "this name belongs to a dangling index; `quidditch-admin status` shows what to do";
+    return new RestError(503, "illegal_state_exception", text, { index: name });
   }
 
   /** Only the data nodes know them. Without their response, no alias is reserved. */

@@ -4,21 +4,44 @@ import type { HandlerRequest, HandlerResponse } from "../../../common/net/protoc
 import { type Admission, invalidTokenText } from "../admission.js";
 import type { ServerDeps } from "../deps.js";
 import type { CallContext } from "../call-context.js";
+import { isCurrent } from "../../../common/model/access-token.js";
 
-export interface AccessDeps extends Pick<ServerDeps, "self"> {
+export interface AccessDeps extends Pick<ServerDeps, "self" | "controlPlane"> {
   readonly admission: Admission;
 }
 
+type Request = HandlerRequest<"GetAccess">;
+type Response = HandlerResponse<"GetAccess">;
+
 export function getAccess(
-  { token }: HandlerRequest<"GetAccess">,
+  request: Request,
   _context: CallContext,
-  { self, admission }: AccessDeps,
-): HandlerResponse<"GetAccess"> {
-  const verdict = admission.identify(token);
-  const client =
-    verdict.kind === "caller"
-      ? { name: verdict.caller.name, roles: [...verdict.caller.roles] }
-      : { rejection: invalidTokenText(verdict) };
+  { self, admission, controlPlane }: AccessDeps,
+): Response {
+  if (request.checked_name !== "") return { has_lost_revision: hasLost(request, controlPlane) };
+  const client = clientOf(request, admission);
   const { port } = splitAddress(self.httpAddress);
   return { ...client, http_port: port, http_has_tls: self.hasHttpTls === true };
+}
+
+function clientOf({ token, knows_limits: knowsLimits }: Request, admission: Admission): Response {
+  const verdict = admission.identify(token);
+  if (verdict.kind !== "caller") return { rejection: invalidTokenText(verdict) };
+  const { name, roles, limits } = verdict.caller;
+  if (limits === undefined) return { name, roles: [...roles] };
+  if (knowsLimits) return { name, limits: { ...limits, indices: [...limits.indices] } };
+  return {
+    rejection: `token [${name}] is limited to some indices, which this node cannot enforce: upgrade the node`,
+  };
+}
+
+/** A master that has not applied the revision yet must not end the work of a new token. */
+function hasLost(
+  { checked_name: name, revision }: Request,
+  controlPlane: AccessDeps["controlPlane"],
+): boolean {
+  const { version, tokens } = controlPlane.local().state;
+  const token = tokens.get(name);
+  const isKept = token?.limits?.revision === revision && isCurrent(token, controlPlane.nowMs());
+  return version >= revision && !isKept;
 }

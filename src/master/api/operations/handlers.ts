@@ -61,7 +61,7 @@ import { removeNode } from "./node-removal.js";
 import { applyPlan, planAllocation } from "./plans.js";
 import { reroute, retryFailed } from "./reroute.js";
 import { allocateShard, rebalanceShards, reportShardFailed, reportShardStarted } from "./shards.js";
-import { createToken, listTokens, revokeToken } from "./tokens.js";
+import { createLimitedToken, createToken, listTokens, revokeToken, updateToken } from "./tokens.js";
 import { addGuessedFields } from "./guessed-fields.js";
 import { explainLifecycle } from "./lifecycle/explain.js";
 import {
@@ -196,6 +196,8 @@ const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   MoveCluster: moveCluster,
   RewriteLog: rewriteLog,
   CreateToken: createToken,
+  CreateLimitedToken: createLimitedToken,
+  UpdateToken: updateToken,
   ListTokens: listTokens,
   RevokeToken: revokeToken,
   ReportBackup: reportBackup,

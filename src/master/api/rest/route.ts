@@ -39,6 +39,7 @@ import type { RequestBody, ResponseBody } from "./schema.js";
 import type { TextCache } from "./text-cache.js";
 import { warningHeaders } from "./warning-headers.js";
 import { methodFacts, type MethodName } from "../../../common/net/protocol/methods.js";
+import { viewFor } from "../operations/limited-state.js";
 
 export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings {
   readonly api: LocalApi;
@@ -216,9 +217,10 @@ export function readRoute({
     ...route,
     respond: (deps) => async (request) => {
       if (!flagOf(request.query, "local")) requireNotRetired(deps);
-      const view = await deps.reader.read(readModeOf(request.query, deps), request.context);
-      await request.slicer.begin();
-      return respond({ ...request, view }, deps);
+      const { context, slicer } = request;
+      const whole = await deps.reader.read(readModeOf(request.query, deps), context);
+      await slicer.begin();
+      return respond({ ...request, view: await viewFor(context.caller, whole, slicer) }, deps);
     },
   });
 }
@@ -270,7 +272,9 @@ export function changeRoute({
       const warn = (texts: readonly string[]): void => {
         warnings.push(...texts);
       };
-      const read = (): Promise<ReadView> => deps.reader.read("linearizable", request.context);
+      const { context, slicer } = request;
+      const read = async (): Promise<ReadView> =>
+        viewFor(context.caller, await deps.reader.read("linearizable", context), slicer);
       return { body: await respond({ ...request, warn, read }, deps), warnings };
     },
   });

@@ -1,15 +1,12 @@
-/** Commands that create, rotate and revoke access tokens. */
+/** Commands that create, rotate, limit and revoke access tokens. */
 import { counted } from "../../../common/base/counted.js";
-import {
-  accessRoleCodec,
-  isCurrent,
-  type AccessToken,
-} from "../../../common/model/access-token.js";
-import { natural, string } from "../../../common/model/codec.js";
+import { tokenRoleCodec, isCurrent, type AccessToken } from "../../../common/model/access-token.js";
+import { list, natural, optional, string } from "../../../common/model/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../../../common/model/limits.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { invalid, naturalProblem, textProblem, wordProblem } from "../validation.js";
+import { indicesProblem, limitsOf, roleProblem } from "../token-limits.js";
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
@@ -23,6 +20,14 @@ export interface TokenSet extends Pick<AccessToken, "name" | "role" | "expiresAt
    * immediately.
    */
   readonly formerUntilMs: number;
+  /** If omitted, an existing token keeps its indices. */
+  readonly indices?: readonly string[];
+}
+
+export interface TokenLimit {
+  readonly kind: "token.limit";
+  readonly name: string;
+  readonly indices: readonly string[];
 }
 
 export interface TokenDelete {
@@ -31,25 +36,37 @@ export interface TokenDelete {
 }
 
 const since = introducedBy("tokens", "an access token");
+const limitedSince = introducedBy("limitedTokens", "a token with indices");
 
-export const tokenCommands: CommandTable<TokenSet | TokenDelete> = {
+export const tokenCommands: CommandTable<TokenSet | TokenLimit | TokenDelete> = {
   "token.set": {
     codec: {
       name: string,
-      role: accessRoleCodec,
+      role: tokenRoleCodec,
       hash: string,
       expiresAtMs: natural,
       createdBy: string,
       formerUntilMs: natural,
+      indices: optional(list(string)),
     },
     validate: (command) =>
       nameProblem(command.name) ??
       hashProblem(command.hash) ??
       textProblem("creator", command.createdBy, limits.ownerLengthMax) ??
       naturalProblem("expiry", command.expiresAtMs) ??
-      naturalProblem("expiry of the former secret", command.formerUntilMs),
+      naturalProblem("expiry of the former secret", command.formerUntilMs) ??
+      (command.indices && indicesProblem(command.indices)),
     apply: setToken,
-    since,
+    since: (state, { role, indices }) =>
+      indices !== undefined || role === "shipper" || role === "writer"
+        ? limitedSince(state)
+        : since(state),
+  },
+  "token.limit": {
+    codec: { name: string, indices: list(string) },
+    validate: ({ name, indices }) => nameProblem(name) ?? indicesProblem(indices),
+    apply: limitToken,
+    since: limitedSince,
   },
   "token.delete": {
     codec: { name: string },
@@ -80,14 +97,27 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
   const known = draft.before.tokens.get(name);
   const keepsFormerSecret =
     known !== undefined && isCurrent(known, nowMs) && command.formerUntilMs > nowMs;
+  const indices = command.indices ?? known?.limits?.indices;
   const why =
+    roleProblem(command, indices) ??
     expiryProblem(command, nowMs) ??
     sameSecretProblem(draft, hash) ??
-    (keepsFormerSecret && known.role !== role ? roleProblem(known, role) : undefined) ??
+    (keepsFormerSecret ? changedRoleProblem(known, role) : undefined) ??
     (known === undefined ? evictExpiredIfFull(draft) : undefined);
   if (why !== undefined) return rejected(why);
-  const token = { name, role, hash, createdAtMs: nowMs, expiresAtMs, createdBy };
+  const limited = indices && { limits: limitsOf(known, { role, indices }, draft.version) };
+  const token = { name, role, hash, createdAtMs: nowMs, expiresAtMs, createdBy, ...limited };
   draft.setToken(name, keepsFormerSecret ? { ...token, former: formerOf(known, command) } : token);
+  return done();
+}
+
+function limitToken(draft: Draft, { name, indices }: TokenLimit): CommandResult {
+  const known = draft.before.tokens.get(name);
+  if (known === undefined) return rejected(unknownToken(name));
+  const why = roleProblem(known, indices);
+  if (why !== undefined) return rejected(why);
+  const { role } = known;
+  draft.setToken(name, { ...known, limits: limitsOf(known, { role, indices }, draft.version) });
   return done();
 }
 
@@ -96,12 +126,14 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
  * token is still valid.
  */
 function deleteToken(draft: Draft, { name }: TokenDelete): CommandResult {
-  if (!draft.before.tokens.has(name)) {
-    const text = `there is no token [${name}]; \`quidditch-admin token list\` lists all tokens`;
-    return rejected(rejection("token_not_found", text, { token: name }));
-  }
+  if (!draft.before.tokens.has(name)) return rejected(unknownToken(name));
   draft.setToken(name, undefined);
   return done();
+}
+
+function unknownToken(name: string): Rejection {
+  const text = `there is no token [${name}]; \`quidditch-admin token list\` lists all tokens`;
+  return rejection("token_not_found", text, { token: name });
 }
 
 /** The former secret stays valid until `formerUntilMs`, unless either secret expires earlier. */
@@ -130,7 +162,8 @@ function sameSecretProblem(draft: Draft, hash: string): Rejection | undefined {
  * A new secret must not change the role of a token while the former secret stays valid, because the
  * list of tokens shows only one role for each token.
  */
-function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
+function changedRoleProblem({ name, role }: AccessToken, newRole: string): Rejection | undefined {
+  if (role === newRole) return undefined;
   const text =
     `token [${name}] has role [${role}]: its old secret cannot stay valid if the role changes to ` +
     `[${newRole}]; revoke the old secret immediately (--overlap 0s), or choose another name`;

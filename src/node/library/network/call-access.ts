@@ -20,6 +20,8 @@ export interface Credentials {
   /** Undefined on a node without TLS. */
   readonly connected: Caller | undefined;
   readonly secret: string | undefined;
+  /** Address of the client, for the log. */
+  readonly peer?: string | undefined;
 }
 
 const dataPrefix = "/quidditch.data.DataService/";

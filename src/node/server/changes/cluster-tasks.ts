@@ -8,6 +8,8 @@ import { taskNumberMin, type TaskReport, type Tasks } from "./tasks.js";
 
 export interface TaskDeps extends Pick<AssembledNode, "view" | "peers" | "stopping"> {
   readonly tasks: Tasks;
+  /** If set, all tasks of other owners are missing. */
+  readonly taskOwner?: string | undefined;
 }
 
 export interface TaskId {
@@ -29,7 +31,24 @@ export function taskIdOf(text: string): TaskId | undefined {
   return nodeId !== undefined && number >= taskNumberMin ? { nodeId, number } : undefined;
 }
 
+/** An older node would ignore an owner in the selection, so each task is cancelled by its number. */
 export async function tasksOn(
+  deps: TaskDeps,
+  nodeId: string,
+  selection: TaskSelection,
+): Promise<NodeTasks> {
+  if (deps.taskOwner === undefined) return allTasksOn(deps, nodeId, selection);
+  const found = await allTasksOn(deps, nodeId, { ...selection, cancels: false });
+  const reports = found.reports.filter(({ task }) => task.headers?.owner === deps.taskOwner);
+  if (!selection.cancels) return { ...found, reports };
+  const cancelled = await Promise.all(
+    reports.map(({ task }) => allTasksOn(deps, nodeId, { ...selection, number: task.id })),
+  );
+  const failed = [found, ...cancelled].find(({ error }) => error !== undefined);
+  return { ...failed, nodeId, reports: cancelled.flatMap((one) => one.reports) };
+}
+
+async function allTasksOn(
   { tasks, view, peers, stopping }: TaskDeps,
   nodeId: string,
   selection: TaskSelection,

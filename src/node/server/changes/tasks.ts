@@ -13,6 +13,7 @@ import {
   keptResultsLengthMax,
   runningTasksCountMax,
 } from "./limits.js";
+import type { WatchOwner } from "../cluster/owners.js";
 
 /** Numbers are random, so that a restarted node does not reuse the ID of a lost task. */
 export const taskNumberMin: number = 10 ** 14;
@@ -20,17 +21,24 @@ export const taskNumberMin: number = 10 ** 14;
 export interface Work<Response extends object> {
   readonly action: string;
   readonly description: string;
+  /** Only for a limited token, which sees no other task. */
+  readonly owner?: string | undefined;
   /** True if the client gets the result only through the task. */
   readonly isDetached: boolean;
   readonly status: () => object;
-  /** The reason of the signal is a RestError if the node stops. */
+  /** The reason of the signal is a RestError if the node stops, or the owner loses its rights. */
   readonly run: (signal: AbortSignal) => Promise<Response>;
 }
 
 /** The response to `GET /_tasks/{id}`. */
 export interface TaskReport {
   readonly completed: boolean;
-  readonly task: { readonly node: string; readonly id: number; readonly [name: string]: unknown };
+  readonly task: {
+    readonly node: string;
+    readonly id: number;
+    readonly headers?: { readonly owner?: string };
+    readonly [name: string]: unknown;
+  };
 }
 
 interface Running {
@@ -45,13 +53,15 @@ export class Tasks {
   readonly nodeId: string;
   readonly #clock: Clock;
   readonly #log: Logger;
+  readonly #watchOwner: WatchOwner | undefined;
   readonly #running = new Map<number, Running>();
   /** The oldest first. */
   readonly #results = new Map<number, { readonly report: string; readonly isDetached: boolean }>();
   #resultsLength = 0;
   #isStopped = false;
 
-  constructor(nodeId: string, clock: Clock, log: Logger) {
+  constructor(nodeId: string, clock: Clock, log: Logger, watchOwner?: WatchOwner) {
+    this.#watchOwner = watchOwner;
     this.nodeId = nodeId;
     this.#clock = clock;
     this.#log = log;
@@ -76,7 +86,11 @@ export class Tasks {
       startMs: this.#clock.monotonicMs(),
     };
     this.#running.set(task.number, task);
-    const response = work.run(task.aborter.signal);
+    const unwatch = this.#watchOwner?.(work.owner ?? "", () => {
+      const text = "the token that has started this task was changed, revoked or has expired";
+      task.aborter.abort(new RestError(403, "security_exception", text));
+    });
+    const response = work.run(task.aborter.signal).finally(unwatch);
     response.then(
       (value) => {
         this.#end(task, { response: value });
@@ -140,7 +154,7 @@ export class Tasks {
       running_time_in_nanos: Math.round(1e6 * (this.#clock.monotonicMs() - startMs)),
       cancellable: true,
       cancelled: aborter.signal.aborted,
-      headers: {},
+      headers: work.owner === undefined ? {} : { owner: work.owner },
     };
   }
 

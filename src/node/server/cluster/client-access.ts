@@ -1,5 +1,5 @@
 /** Identifies the clients of this node with the help of a master, and checks their permissions. */
-import { accessRoles } from "../../../common/base/access-role.js";
+import { accessRoles, limitedRoleOf } from "../../../common/base/access-role.js";
 import { Cache } from "../../../common/base/cache.js";
 import type { Clock } from "../../../common/base/clock.js";
 import { MasterError } from "../../../common/base/errors.js";
@@ -11,12 +11,17 @@ import {
   type Caller,
   denialOf,
   isAllowed,
+  isLimited,
   plainCaller,
 } from "../../../common/security/access/callers.js";
 import { accessCacheCountMax, accessCacheMs, accessCacheMsMax, accessCheckMs } from "../limits.js";
+import { routeDenialOf } from "../../../common/security/access/limited-routes.js";
+import type { Denials } from "./denials.js";
 
 interface Verified {
-  readonly access: Pick<Access, "name" | "roles" | "rejection">;
+  readonly access: Pick<Access, "name" | "roles" | "rejection"> & Partial<Pick<Access, "limits">>;
+  /** The same object for all requests with this secret. */
+  readonly caller: Caller;
   /** Time at which the node has asked for it. */
   readonly atMs: number;
 }
@@ -27,6 +32,7 @@ const secretLengthMax = 100;
 export class ClientAccess {
   readonly #ask: (secret: string) => Promise<Verified["access"]>;
   readonly #clock: Clock;
+  readonly #denials: Pick<Denials, "add"> | undefined;
   /** By secret. */
   readonly #tokens: Cache<Verified>;
   /** The valid tokens, the oldest first. Unknown tokens must not displace them in an outage. */
@@ -35,7 +41,12 @@ export class ClientAccess {
   #plain: Verified["access"] | undefined;
 
   /** @param ask Calls GetAccess. */
-  constructor(ask: (secret: string) => Promise<Verified["access"]>, clock: Clock) {
+  constructor(
+    ask: (secret: string) => Promise<Verified["access"]>,
+    clock: Clock,
+    denials?: Pick<Denials, "add">,
+  ) {
+    this.#denials = denials;
     this.#ask = ask;
     this.#clock = clock;
     this.#tokens = new Cache(clock, { ttlMs: accessCacheMs, countMax: accessCacheCountMax });
@@ -48,18 +59,24 @@ export class ClientAccess {
     permission: NodePermission,
   ): Promise<Caller> {
     const caller = await this.callerOf(credentials);
-    if (!isAllowed(caller, permission)) throw denialOf(caller, name, permission);
-    return caller;
+    const denial = isLimited(caller)
+      ? routeDenialOf(caller, name)
+      : !isAllowed(caller, permission) && denialOf(caller, name, permission);
+    if (!(denial instanceof MasterError)) return caller;
+    this.#denials?.add(denial, caller.via === "nobody" ? "credentials" : "role", credentials.peer);
+    throw denial;
   }
 
   /** A token has priority over a certificate. @throws MasterError */
-  async callerOf({ connected, secret }: Credentials): Promise<Caller> {
+  async callerOf({ connected, secret, peer }: Credentials): Promise<Caller> {
     if (secret === undefined) {
       return connected ?? plainCaller(rolesOf(this.#plain ?? (await this.#fetchPlain())));
     }
-    const { access } = await this.#verified(secret.slice(0, secretLengthMax));
-    if (access.rejection !== "") throw new MasterError("unauthenticated", access.rejection);
-    return { name: access.name, via: "token", roles: rolesOf(access) };
+    const { access, caller } = await this.#verified(secret.slice(0, secretLengthMax));
+    if (access.rejection === "") return caller;
+    const error = new MasterError("unauthenticated", access.rejection);
+    this.#denials?.add(error, "credentials", peer);
+    throw error;
   }
 
   /**
@@ -82,7 +99,8 @@ export class ClientAccess {
     return this.#tokens.get(secret, async (cached) => {
       const atMs = this.#clock.monotonicMs();
       try {
-        return this.#note(secret, { access: await this.#ask(secret), atMs });
+        const access = await this.#ask(secret);
+        return this.#note(secret, { access, caller: tokenCallerOf(access), atMs });
       } catch (error) {
         const last = cached ?? this.#confirmed.get(secret);
         if (last !== undefined && atMs - last.atMs < accessCacheMsMax) return last;
@@ -103,4 +121,16 @@ export class ClientAccess {
 
 function rolesOf({ roles }: Pick<Access, "roles">): Caller["roles"] {
   return accessRoles.filter((role) => roles.includes(role));
+}
+
+/** A role that this release does not know has no rights. */
+function tokenCallerOf(access: Verified["access"]): Caller {
+  const { name, limits } = access;
+  const role = limitedRoleOf(limits?.role ?? "");
+  return {
+    name,
+    via: "token",
+    roles: rolesOf(access),
+    ...(limits && role && { limits: { ...limits, role } }),
+  };
 }

@@ -50,6 +50,7 @@ import {
   updateOf,
 } from "./write-format.js";
 import { writeOptionsOf, writeParameters, writtenText } from "./write-format.js";
+import { permittedWrite } from "../requests/shipped-writes.js";
 
 export const bulkRoute: Route = {
   methods: ["POST", "PUT"],
@@ -99,7 +100,7 @@ interface Defaults {
 async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const options = writeOptionsOf(request);
   const items = await runSliced(
-    itemsOf(request),
+    itemsOf(request, deps),
     deps.clock,
     request.body.length > largeTextLength,
   );
@@ -135,7 +136,7 @@ function itemText(
   });
 }
 
-function* itemsOf(request: RouteRequest): Steps<Item[]> {
+function* itemsOf(request: RouteRequest, { names }: RouteDeps): Steps<Item[]> {
   const { index, query } = request;
   const requiresAlias = switchOf("require_alias", query["require_alias"]) === true;
   const defaults = { index, requiresAlias, filter: filterOfQuery(query) };
@@ -162,7 +163,7 @@ function* itemsOf(request: RouteRequest): Steps<Item[]> {
     const source = action.verb === "delete" ? undefined : sourceAfter(lines);
     // The item has a copy of its names, and an update has one of its source.
     request.hold(itemBytes + line.length + (action.verb === "update" ? (source?.length ?? 0) : 0));
-    const item = yield* itemOf(action, source, defaults);
+    const item = permittedWrite(yield* itemOf(action, source, defaults), names.limit);
     addTo(items, item);
     // A log shipper usually sends the same action for each document.
     repeated = item.hasNewId ? { line, item } : undefined;

@@ -1,7 +1,7 @@
 /** `_delete_by_query`, `_update_by_query` and `_reindex`. Each request runs as a task. */
 import { RestError } from "../../../common/rest/errors.js";
 import { syntaxErrorOf } from "../../search/queries/search-syntax.js";
-import { denialOf, isAllowed } from "../../../common/security/access/callers.js";
+import { denialOf, mayReadDocuments } from "../../../common/security/access/callers.js";
 import { QueryChange } from "../changes/query-change.js";
 import { parsedBytesOf, switchOf } from "../requests/options.js";
 import {
@@ -12,7 +12,7 @@ import {
   reindexOptionsOf,
 } from "./change-options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
-import { ownerOf } from "./scroll-options.js";
+import { ownerOf } from "../cluster/owners.js";
 
 const changing = { methods: ["POST"], permission: "write_documents" } as const;
 
@@ -37,7 +37,7 @@ async function respond(
   deps: RouteDeps,
   parse: () => ParsedChange,
 ): Promise<RouteResponse> {
-  if (!isAllowed(caller, "read_documents")) {
+  if (!mayReadDocuments(caller)) {
     throw denialOf(caller, "a change by query", "read_documents");
   }
   const heldBytes = parsedBytesOf(body);
@@ -45,12 +45,13 @@ async function respond(
   const options = parse();
   const error = syntaxErrorOf({ ...options.search, includesSources: false });
   if (error !== undefined) throw new RestError(400, error.type, error.message);
+  if (options.effect.kind === "copy") deps.names.requireAllowed(options.effect.destination);
   const isDetached = switchOf("wait_for_completion", query["wait_for_completion"]) === false;
   const started = Promise.withResolvers<undefined>();
   const change = new QueryChange(deps, {
     ...options,
     indices: await deps.names.forSearch(options.expression, query),
-    owner: ownerOf({ caller }),
+    owner: ownerOf(caller),
     heldBytes,
     create,
     onStarted: () => {
@@ -59,6 +60,7 @@ async function respond(
   });
   const task = deps.tasks.start({
     ...titleOf(options),
+    owner: deps.taskOwner,
     isDetached,
     status: () => change.status,
     run: (signal) => change.run(signal),

@@ -18,6 +18,7 @@ import { payloadOf } from "./responses.js";
 import type { Route, RouteRequest } from "./route.js";
 import { routes, unsupportedPaths } from "./routes.js";
 import { requireAnyCopy } from "./search-options.js";
+import { depsFor } from "./limited-deps.js";
 
 /** Parameters of OpenSearch for features that are missing. Other unknown ones may be misspelt. */
 const unsupportedParameters: ReadonlyMap<string, string> = new Map([
@@ -85,7 +86,7 @@ async function respond(
     const { signal } = disconnected;
     const response = await route.respond(
       { index, id, query, body, caller, signal, create, getFromMaster, hold, tookMs },
-      deps,
+      depsFor(caller, deps),
     );
     const payload = await payloadOf(response, query, { clock: deps.clock, lease });
     if (response.location !== undefined) reply.header("location", response.location);

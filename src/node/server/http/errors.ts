@@ -5,6 +5,7 @@ import { errorBody, type ErrorBody, RestError, shortened } from "../../../common
 import { AssertionError } from "../../../common/base/assert.js";
 import type { Logger } from "../../../common/base/log.js";
 import { restErrorOf } from "../requests/errors.js";
+import { challengesFor } from "../../../common/security/access/callers.js";
 
 export function errorBodyOf({ statusCode, type, message: reason, details }: RestError): ErrorBody {
   return shortened(errorBody(statusCode, { type, reason }, details));
@@ -27,7 +28,7 @@ export function respondToErrors(app: FastifyInstance, log: Logger): void {
       error = new RestError(500, "internal_exception", "internal error: see the log of this node");
     }
     const { statusCode: status, type, message } = error;
-    if (status === 401) reply.header("www-authenticate", "Bearer");
+    if (status === 401) reply.header("www-authenticate", challengesFor(request.headers));
     return reply.code(status).send(type === "" ? { error: message, status } : errorBodyOf(error));
   });
 }

@@ -12,7 +12,7 @@ import { httpBodyBytesMax } from "../../../common/rest/limits.js";
 import { changeVersionField, forWriteField } from "../../../common/rest/request-origin.js";
 import { isJsonObject, type JsonObject } from "../../../common/base/canonical-json.js";
 import { callGraceMs, requestMsMax } from "../../library/replication/limits.js";
-import { denialOf } from "../../../common/security/access/callers.js";
+import { challengesFor, requestedWithField } from "../../../common/security/access/callers.js";
 import { requestBytes } from "../limits.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import { readBytes } from "./bodies.js";
@@ -29,6 +29,7 @@ const requestHeaders = [
   "if-none-match",
   "x-opaque-id",
   "x-request-id",
+  requestedWithField,
 ];
 /** These describe the connection to the master. */
 const connectionHeaders = [
@@ -52,13 +53,12 @@ export async function forward(
   reply: FastifyReply,
   deps: HttpDeps,
 ): Promise<unknown> {
-  const { connected, secret } = credentialsOf(client);
-  // On this node's TLS connection, the master could not treat the client as an anonymous one.
-  if (connected?.via === "nobody" && secret === undefined) {
-    throw denialOf(connected, `${method} ${path.slice(0, 100)}`, "read");
-  }
+  const credentials = credentialsOf(client);
   // Otherwise clients without a valid token could fill the budget for bodies.
-  if (secret !== undefined) await deps.access.callerOf({ connected, secret });
+  if (credentials.secret !== undefined) await deps.access.callerOf(credentials);
+  // On this node's TLS connection, the master could not treat the client as an anonymous one.
+  else if (credentials.connected?.via === "nobody")
+    await deps.access.require(credentials, `${method} ${path.slice(0, 100)}`, "read");
   const aborter = new AbortController();
   onResponseEnd(client, reply.raw, () => {
     if (!reply.raw.writableFinished) aborter.abort();
@@ -78,6 +78,8 @@ export async function forward(
   if (Number.isSafeInteger(version)) await deps.barrier.announce(version);
   else if (isChange) await deps.barrier.onAllNodes();
   reply.headers(selected(response.headers, (name) => !connectionHeaders.includes(name)));
+  // The response of the master has joined these lines, which some clients cannot separate.
+  if (statusCode === 401) reply.header("www-authenticate", challengesFor(client.headers));
   return reply.code(statusCode).send(response);
 }
 

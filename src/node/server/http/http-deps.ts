@@ -13,10 +13,12 @@ import type { ReturnedCopies } from "../cluster/returned-copies.js";
 import type { NodeMetrics } from "../metrics.js";
 import type { MemoryBudget } from "../requests/memory-budget.js";
 import type { RouteDeps } from "./route.js";
+import type { Denials } from "../cluster/denials.js";
 
 export interface HttpDeps extends RouteDeps, TaskDeps, Pick<AssembledNode, "barrier"> {
   readonly self: { readonly nodeId: string; readonly advertised?: string | undefined };
   readonly access: ClientAccess;
+  readonly denials: Denials;
   readonly returnedCopies: Pick<ReturnedCopies, "whyNotBack">;
   readonly forwarder: Forwarder;
   readonly budget: MemoryBudget;
@@ -28,5 +30,9 @@ export interface HttpDeps extends RouteDeps, TaskDeps, Pick<AssembledNode, "barr
 }
 
 export function credentialsOf({ socket, headers }: IncomingMessage): Credentials {
-  return { connected: connectionCaller(socket), secret: secretOf(headers.authorization) };
+  return {
+    connected: connectionCaller(socket),
+    secret: secretOf(headers.authorization),
+    peer: socket.remoteAddress,
+  };
 }

@@ -44,11 +44,14 @@ async function forceMerge(request: RouteRequest, deps: RouteDeps): Promise<Route
   };
   // As in OpenSearch, the work continues if the client disconnects.
   if (waits) return { text: JSON.stringify(await run(deps.stopping)) };
+  // A denial must be the response, not the result of a task.
+  if (deps.names.limit !== undefined) await copiesOf(request, deps, isPrimaryOnly);
   const { id } = deps.tasks.start({
     action: "indices:admin/forcemerge",
     description:
       `Force-merge indices [${index}], maxSegments[${segments}], ` +
       `onlyExpungeDeletes[${expunges}], flush[${flushes}], primaryOnly[${isPrimaryOnly}]`,
+    owner: deps.taskOwner,
     isDetached: true,
     status: () => ({}),
     run,

@@ -23,12 +23,12 @@ export const refreshRoutes: readonly Route[] = [
 ];
 
 /** For each node, the monotonic time until which `_refresh` skips the masters. */
-const pausedUntilMs = new WeakMap<RouteDeps, number>();
+const pausedUntilMs = new WeakMap<RouteDeps["view"], number>();
 
 /** Lets the masters update their document counts, but also succeeds without masters. */
 async function refresh(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const response = await countCopies(request, deps);
-  if (deps.clock.monotonicMs() < (pausedUntilMs.get(deps) ?? -Infinity)) return response;
+  if (deps.clock.monotonicMs() < (pausedUntilMs.get(deps.view) ?? -Infinity)) return response;
   const selection = new URLSearchParams();
   for (const name of selectionParameters) {
     const value = request.query[name];
@@ -39,7 +39,7 @@ async function refresh(request: RouteRequest, deps: RouteDeps): Promise<RouteRes
   const updated = request.getFromMaster(path, signal).then((reply) => reply.toArray());
   // The signal does not end the search for a master that responds.
   await Promise.race([updated.catch(() => undefined), once(signal, "abort")]);
-  if (signal.aborted) pausedUntilMs.set(deps, deps.clock.monotonicMs() + refreshPauseMs);
+  if (signal.aborted) pausedUntilMs.set(deps.view, deps.clock.monotonicMs() + refreshPauseMs);
   return response;
 }
 

@@ -4,18 +4,16 @@ import type { IncomingMessage } from "node:http";
 import type { HTTPMethods } from "fastify";
 
 import type { Query } from "../../../common/rest/parameters.js";
-import type { AssembledNode } from "../../library/assembly.js";
 import type { NodePermission } from "../../library/network/call-access.js";
 import type { Caller } from "../../../common/security/access/callers.js";
 import type { ChangeDeps } from "../changes/query-change.js";
-import type { Tasks } from "../changes/tasks.js";
+import type { TaskDeps } from "../changes/cluster-tasks.js";
 import type { Mappings } from "../cluster/mappings.js";
 import type { CreateIndex } from "../requests/index-names.js";
 import type { Hold } from "../requests/memory-budget.js";
 import type { ReadAhead } from "../scrolls/read-ahead.js";
 
-export interface RouteDeps extends ChangeDeps, Pick<AssembledNode, "peers" | "stopping"> {
-  readonly tasks: Tasks;
+export interface RouteDeps extends ChangeDeps, TaskDeps {
   readonly mappings: Mappings;
   readonly readAhead: ReadAhead;
 }

@@ -3,16 +3,12 @@ import { illegalArgument } from "../../../common/rest/errors.js";
 import { durationMsOf } from "../../../common/rest/parameters.js";
 import { preview } from "../../search/request-error.js";
 import { keepAliveMsMax, keepAliveMsMin } from "../limits.js";
-import type { RouteDeps, RouteRequest } from "./route.js";
+import type { RouteDeps } from "./route.js";
 
 const settingsOfOptions = {
   scroll: "search.max_keep_alive",
   keep_alive: "point_in_time.max_keep_alive",
 } as const;
-
-export function ownerOf({ caller }: Pick<RouteRequest, "caller">): string {
-  return `${caller.via} ${caller.name}`;
-}
 
 /** @throws RestError or MasterError */
 export function keepAliveMsOf(

@@ -13,9 +13,10 @@ import type { Kind, Note, NotePlace } from "../scrolls/notes.js";
 import { closePoints, openPoints } from "../scrolls/points.js";
 import { nextPage } from "../scrolls/stored-scroll.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
-import { keepAliveMsOf, ownerOf } from "./scroll-options.js";
+import { keepAliveMsOf } from "./scroll-options.js";
 import { type SearchInput, searchOptionsOf } from "./search-options.js";
 import { searchResponseOf } from "./search-response.js";
+import { ownerOf } from "../cluster/owners.js";
 
 const permission = "read_documents";
 const scrollPaths = ["/_search/scroll", "/_search/scroll/:id"];
@@ -67,7 +68,7 @@ async function continueScroll(request: RouteRequest, deps: RouteDeps): Promise<R
   const id = body["scroll_id"] ?? query["scroll_id"] ?? request.id;
   if (typeof id !== "string" || id === "") throw invalidRequest("scrollId is missing");
   const keepAliveMs = keepAliveMsOf("scroll", body["scroll"] ?? query["scroll"], deps);
-  const reader = { owner: ownerOf(request), keepAliveMs, hold, signal };
+  const reader = { owner: ownerOf(request.caller), keepAliveMs, hold, signal };
   const page = await nextPage<SearchInput>(deps, id, reader);
   const { rest_total_hits_as_int = "false" } = query;
   const options = searchOptionsOf({
@@ -91,7 +92,7 @@ async function createPoint(request: RouteRequest, deps: RouteDeps): Promise<Rout
   const keepAliveMs = keepAliveMsOf("keep_alive", request.query["keep_alive"], deps);
   if (keepAliveMs === undefined) throw invalidRequest("keep alive not specified; set [keep_alive]");
   const indices = await deps.names.forSearch(request.index || "_all", request.query);
-  const shards = await openPoints(deps, indices, { owner: ownerOf(request), keepAliveMs });
+  const shards = await openPoints(deps, indices, { owner: ownerOf(request.caller), keepAliveMs });
   const content = { creation_time: Date.now(), keep_alive: keepAliveMs };
   const note = { kind: "point in time", version: 1, shards, content } as const;
   await writeNote(deps, note).catch(async (error: unknown) => {
@@ -138,7 +139,7 @@ async function* notesOf(
   request: RouteRequest,
   deps: RouteDeps,
 ): AsyncGenerator<[string, Note<object> | undefined]> {
-  const owner = ownerOf(request);
+  const owner = ownerOf(request.caller);
   const noteAt = async (place: NotePlace): Promise<Note<object> | undefined> => {
     // A shard on this node responds without any I/O.
     await nextIteration();

@@ -17,13 +17,14 @@ import { placeOf, readNote } from "../scrolls/notes.js";
 import { searchPoints } from "../scrolls/point-search.js";
 import { firstPage } from "../scrolls/stored-scroll.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
-import { keepAliveMsOf, ownerOf } from "./scroll-options.js";
+import { keepAliveMsOf } from "./scroll-options.js";
 import { aggregationsTextOf, withAggregationLimits } from "./search-aggregations.js";
 import { type SearchOptions, searchOptionsOf, searchParameters } from "./search-options.js";
 import { searchResponseOf } from "./search-response.js";
 import { requireSearchType } from "./search-type.js";
 import { searchInPhases } from "../requests/search-phases.js";
 import { MissingInnerError } from "../../search/aggregations/core/buckets.js";
+import { ownerOf } from "../cluster/owners.js";
 
 export const searchRoute: Route = {
   methods: ["GET", "POST"],
@@ -97,7 +98,7 @@ async function findInIndices(
   const { id, found } = await firstPage(deps, indices, {
     request: shardRequest,
     format: { ...input, body: { ...input.body, query: undefined } },
-    owner: ownerOf(request),
+    owner: ownerOf(request.caller),
     keepAliveMs,
     hold: request.hold,
     signal: request.signal,
@@ -119,7 +120,7 @@ async function findInPoint(
   requireSyntax(options.shardRequest);
   const keepAliveMs = keepAliveMsOf("keep_alive", pit["keep_alive"], deps);
   const place = { ...placeOf(id, "point in time"), kind: "point in time" } as const;
-  const reader = { owner: ownerOf(request), keepAliveMs, hold: request.hold };
+  const reader = { owner: ownerOf(request.caller), keepAliveMs, hold: request.hold };
   const note = place.indexName === "" ? undefined : await readNote(deps, place, reader);
   const boosts = await boostsOf(options, deps);
   const shards = (note?.shards ?? []).map((shard) => ({

@@ -5,7 +5,7 @@ import { MasterError } from "../../../common/base/errors.js";
 import { forEachLimited } from "../../../common/host/for-each-limited.js";
 import { textOf } from "../../library/call-error.js";
 import { noFilter, selectionParameters } from "../../../common/rest/index-expressions.js";
-import { isAllowed } from "../../../common/security/access/callers.js";
+import { mayReadDocuments } from "../../../common/security/access/callers.js";
 import { searchedStreamsCountMax } from "../limits.js";
 import { searchShards, shardsOf } from "../requests/searches.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
@@ -39,7 +39,7 @@ async function respond(request: RouteRequest, deps: RouteDeps): Promise<RouteRes
   const stats = JSON.parse(response.text) as Stats;
   const { _shards: shards } = stats;
   // A timestamp is a value of a document.
-  const streams = isAllowed(request.caller, "read_documents") ? stats.data_streams : [];
+  const streams = mayReadDocuments(request.caller) ? stats.data_streams : [];
   await forEachLimited(streams, searchedStreamsCountMax, async (stream) => {
     const { timeMs, failedShardsCount } = await newestOf(stream.data_stream, request, deps);
     stream.maximum_timestamp = timeMs;
@@ -64,9 +64,8 @@ async function responseOfMaster(request: RouteRequest): Promise<RouteResponse> {
 
 /** Searches all readable indices, because an older one can have the highest timestamp. */
 function newestOf(name: string, { signal }: RouteRequest, deps: RouteDeps): Promise<Newest> {
-  const { view, budget } = deps;
-  const indices = view
-    .indexNamesOf(name)
+  const { view, budget, names } = deps;
+  const indices = (names.has(name) ? view.indexNamesOf(name) : [])
     .flatMap((one) => view.indices.get(one) ?? [])
     .filter((one) => one.state === "open" && one.settings.custom["index.blocks.read"] !== "true");
   const field = indices[0]?.stream?.timestampField;

@@ -19,8 +19,11 @@ import { causeOf } from "../requests/search-failures.js";
 import { forward } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { onResponseEnd } from "./response-end.js";
+import { depsFor } from "./limited-deps.js";
+import type { Caller } from "../../../common/security/access/callers.js";
 
 interface TaskRequest {
+  readonly caller: Caller;
   readonly id: TaskId | undefined;
   readonly query: Query;
   /** End of the time for `wait_for_completion`. */
@@ -45,7 +48,7 @@ export function addTaskRoutes(app: FastifyInstance, deps: HttpDeps): void {
       if (parsed === undefined) return forward(request, reply, deps);
       const body = await deps.budget.holding((hold) => {
         hold(requestBytes);
-        return handler(parsed, deps);
+        return handler(parsed, depsFor(parsed.caller, deps));
       });
       if (body === undefined) return forward(request, reply, deps);
       const { query } = parsed;
@@ -69,7 +72,7 @@ async function taskRequestOf(
   onResponseEnd(raw, reply.raw, () => {
     aborter.abort();
   });
-  await access.require(credentialsOf(raw), name, "read");
+  const caller = await access.require(credentialsOf(raw), name, "read");
   const { id: inPath } = params as Query;
   if (inPath !== undefined && taskIdOf(inPath) === undefined) return undefined;
   const query = queryOf(given, parameters, url);
@@ -85,7 +88,7 @@ async function taskRequestOf(
     wordOf("group_by", query["group_by"], ["nodes", "parents", "none"]);
     filtered({}, query);
   };
-  return { id, query, endMs, signal: aborter.signal, accept };
+  return { caller, id, query, endMs, signal: aborter.signal, accept };
 }
 
 /** The failures in a result can quote documents. */

@@ -10,6 +10,7 @@ import { filterOfQuery, sourceParameters } from "./source-filter.js";
 import { versionKeys } from "./version-options.js";
 import { type Change, conditionOf, requireShortId, statusOf, updateOf } from "./write-format.js";
 import { writeOptionsOf, writeParameters, writtenText } from "./write-format.js";
+import { permittedWrite } from "../requests/shipped-writes.js";
 
 const parameters = [...writeParameters, "if_seq_no", "if_primary_term", ...versionKeys];
 
@@ -87,7 +88,11 @@ async function write(
   if (operation.action !== "delete") requireShortId(id);
   const requiresAlias = switchOf("require_alias", query["require_alias"]) === true;
   const one = { ...operation, ...conditionOf(operation, query, countOf), index, id, requiresAlias };
-  const [first] = await applyWrites(deps, [one], writeOptionsOf(request));
+  const [first] = await applyWrites(
+    deps,
+    [permittedWrite(one, deps.names.limit)],
+    writeOptionsOf(request),
+  );
   const result = assertDefined(first, "the write has a result");
   if ("error" in result) throw result.error;
   const response = {

@@ -7,6 +7,7 @@ import { RequestError } from "../../search/request-error.js";
 import { copyPointsCountMax, nodeNotesBytesMax, nodePointsCountMax } from "../limits.js";
 import { encodeReply, missingPointText, missingPointType } from "./commands.js";
 import type { PointCommand, PointName, Reply } from "./commands.js";
+import type { WatchOwner } from "../cluster/owners.js";
 
 /** A state of a copy that later writes do not change. */
 export interface FrozenCopy {
@@ -24,6 +25,7 @@ export interface PointTotals {
 export interface HeldPointsDeps {
   readonly clock: Pick<Clock, "after">;
   readonly totals: PointTotals;
+  readonly watchOwner?: WatchOwner | undefined;
   /** No client may be able to guess the result. */
   readonly newId: () => string;
   readonly freeze: () => Promise<FrozenCopy>;
@@ -35,6 +37,7 @@ interface Point {
   readonly frozen: FrozenCopy;
   keepAliveMs: number;
   timer?: TimerHandle;
+  unwatch?: (() => void) | undefined;
   /** The point does not expire while searches run. */
   searchesCount: number;
   /** The first shard of a scroll keeps its position here, so that each node can continue it. */
@@ -95,9 +98,12 @@ export class HeldPoints {
       throw tooMany(`at most ${copyPointsCountMax} on a shard and ${nodePointsCountMax} on a node`);
     }
     const unused = { searchesCount: 0, note: Buffer.of(), noteVersion: 0 };
-    const point = { id: newId(), owner, frozen, keepAliveMs, ...unused };
+    const point: Point = { id: newId(), owner, frozen, keepAliveMs, ...unused };
     this.#points.set(point.id, point);
     totals.count++;
+    point.unwatch = this.#deps.watchOwner?.(owner, () => {
+      this.#remove(point);
+    });
     if (this.#isClosed) this.#remove(point);
     this.#startTimer(this.#find(point));
     return { kind: "done", ids: [point.id] };
@@ -145,7 +151,8 @@ export class HeldPoints {
     });
   }
 
-  #remove({ id, timer, note, frozen }: Point): void {
+  #remove({ id, timer, note, frozen, unwatch }: Point): void {
+    unwatch?.();
     this.#points.delete(id);
     this.#deps.totals.count--;
     this.#deps.totals.notesBytes -= note.length;

@@ -11,12 +11,13 @@ import {
 import { flagOf, type Query } from "../../../common/rest/parameters.js";
 import { assertDefined } from "../../../common/base/assert.js";
 import { MasterError } from "../../../common/base/errors.js";
-import { globOf } from "../../../common/base/glob.js";
 import { runToEnd } from "../../../common/base/steps.js";
 import type { AssembledNode } from "../../library/assembly.js";
 import type { ClusterView, IndexView } from "../../library/routing/cluster-view.js";
 import { oldStateText } from "../../library/routing/routing.js";
 import { closedIndex, unsupported } from "./errors.js";
+import { autoCreationKey, requireAutoCreation } from "../../../common/rest/auto-creation.js";
+import type { IndexLimit } from "../../../common/security/access/index-limit.js";
 
 export interface SearchedIndex {
   readonly index: IndexView;
@@ -40,13 +41,21 @@ const blocks = {
 /** Each method throws a RestError or MasterError. */
 export class IndexNames {
   readonly #node: Pick<AssembledNode, "view" | "barrier">;
+  /** Only for the requests of a limited token. */
+  readonly limit: IndexLimit | undefined;
 
-  constructor(node: Pick<AssembledNode, "view" | "barrier">) {
+  constructor(node: Pick<AssembledNode, "view" | "barrier">, limit?: IndexLimit) {
     this.#node = node;
+    this.limit = limit;
   }
 
   has(name: string): boolean {
-    return exists(name, this.#node.view);
+    return exists(name, this.#node.view) && this.limit?.allows(name) !== false;
+  }
+
+  /** Checks a name that a request will use later. */
+  requireAllowed(given: string): void {
+    this.limit?.require(withoutDateMath(given));
   }
 
   async forRead(given: string): Promise<IndexView> {
@@ -70,7 +79,7 @@ export class IndexNames {
     const name = withoutDateMath(given);
     let indices = await this.#indicesOf(name);
     if (indices.length === 0 && create !== undefined) {
-      requireAutoCreation(name, this.#node.view.settings["action.auto_create_index"]);
+      requireAutoCreation(name, this.#node.view.settings[autoCreationKey]);
       await create(name);
       indices = await this.#indicesOf(name);
     }
@@ -138,11 +147,11 @@ export class IndexNames {
   async #resolve(expression: string, given: Query): Promise<ResolvedIndex[]> {
     const { view } = this.#node;
     const isUnknown = (part: string): boolean =>
-      !/\*|^_all$/.test(part) && !exists(part, view) && !exists(part.replace(/^-/, ""), view);
+      !/\*|^_all$/.test(part) && !this.has(part) && this.#mayBeNew(part.replace(/^-/, ""));
     await this.#requireCurrent();
     if (!view.isKnown || expression.split(",").some(isUnknown)) await this.#catchUp();
     const query = { expand_wildcards: "open", ...given };
-    const scope = { catalog: view, hasAliases: true };
+    const scope = { catalog: view, hasAliases: true, limit: this.limit };
     const all = runToEnd(resolveExpression(expression, query, scope)).map((one) => ({
       ...one,
       index: assertDefined(view.indices.get(one.name), "a selected index exists"),
@@ -159,8 +168,13 @@ export class IndexNames {
   async #indicesOf(name: string): Promise<IndexView[]> {
     const { view } = this.#node;
     await this.#requireCurrent();
-    if (!exists(name, view)) await this.#catchUp();
+    if (this.#mayBeNew(name)) await this.#catchUp();
+    this.limit?.require(name);
     return indicesIn(view, name);
+  }
+
+  #mayBeNew(name: string): boolean {
+    return !this.has(name) && this.limit?.mayAllow(name) !== false;
   }
 
   async #requireCurrent(): Promise<void> {
@@ -229,14 +243,4 @@ function requireNoPipeline({ name, settings }: IndexView, keys: readonly string[
     if ((settings.custom[key] ?? "_none") === "_none") continue;
     throw unsupported(`the pipeline of index [${name}]`, `set [${key}] to null`);
   }
-}
-
-/** The setting is `true`, `false`, or a list of patterns in which the first match decides. */
-function requireAutoCreation(name: string, setting = "true"): void {
-  if (setting === "true") return;
-  const patterns = setting === "false" ? [] : setting.split(",").map((one) => one.trim());
-  const match = patterns.find((one) => globOf(one.replace(/^[-+]/, ""))(name));
-  if (match !== undefined && !match.startsWith("-")) return;
-  const text = `no such index [${name}], and [action.auto_create_index] is [${setting}]`;
-  throw new RestError(404, "index_not_found_exception", text, { index: name, index_uuid: "_na_" });
 }

@@ -39,6 +39,7 @@ import type { WalBudget, WalOwner } from "./wal-budget.js";
 import { ValueBounds } from "./value-bounds.js";
 import type { RequiredRange } from "../../search/matching/required-ranges.js";
 import { mayAcceptSlices, searchIdIn } from "../../search/queries/messages.js";
+import type { WatchOwner } from "../cluster/owners.js";
 
 export interface StoreTimes {
   /** Includes the time that a search waits for a thread. */
@@ -76,6 +77,7 @@ export interface DatabaseDeps {
   readonly onDamage: OnDamage | undefined;
   readonly wals: WalBudget;
   readonly pointTotals: PointTotals;
+  readonly watchOwner?: WatchOwner | undefined;
   /** By path: the databases that are open, or being opened. */
   readonly databases: Map<string, CopyDatabase>;
 }

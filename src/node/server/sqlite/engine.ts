@@ -35,12 +35,14 @@ import { pathsIn, SqliteStore } from "./store.js";
 import { type PoolOptions, ThreadPool } from "./thread-pool.js";
 import { WalBudget, type WalLimits } from "./wal-budget.js";
 import { ownSizing } from "../sizing.js";
+import type { WatchOwner } from "../cluster/owners.js";
 
 export interface SqliteEngineOptions extends Partial<StoreTimes> {
   /** The rules are read again only if they are a new object. */
   readonly rulesOf: (index: IndexIdentity) => Promise<IndexRules>;
   /** Called if a rebuild of segments fails for another reason than damage. It is repeated later. */
   readonly onRebuildError?: (error: unknown) => void;
+  readonly watchOwner?: WatchOwner;
   readonly blockSizes?: BlockSizes;
   /** Each default follows from the setting `threads`. */
   readonly writeThreadsCount?: number;
@@ -92,6 +94,7 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
   const shared = {
     databases,
     pointTotals: { count: 0, notesBytes: 0 },
+    watchOwner: options.watchOwner,
     wals: new WalBudget(walLimits),
     maintenance: new SharedMaintenance(sizing.pools.builder),
     drafter: new Drafter(threads.indexer, buffers, blockSizes),

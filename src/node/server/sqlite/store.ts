@@ -241,7 +241,8 @@ export class SqliteStore implements ShardStore {
 
 export function pointsOf(deps: DatabaseDeps, freeze: () => Promise<FrozenCopy>): HeldPoints {
   const newId = (): string => randomBytes(12).toString("base64url");
-  return new HeldPoints({ clock: nodeClock, totals: deps.pointTotals, newId, freeze });
+  const { pointTotals: totals, watchOwner } = deps;
+  return new HeldPoints({ clock: nodeClock, totals, watchOwner, newId, freeze });
 }
 
 export async function runCommand(

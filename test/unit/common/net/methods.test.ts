@@ -22,7 +22,7 @@ const released = {
     RevertSettings UndeleteIndex PurgeIndex TransferLeadership`,
     administer: `AddMember PromoteMember RemoveMember ReplaceMember UpdateMember FinishUpgrade
     MoveCluster RewriteLog CreateToken ListTokens RevokeToken ReadBackup ReportBackup
-    SetLogLevel`,
+    SetLogLevel CreateLimitedToken UpdateToken`,
   },
   onLeader: `SetNodeIntent ListNodeIntents SafeToRestart ExplainShard ListDataNodes ListRecoveries
     ListShardFigures PlanAllocation Reroute RemoveNode AdoptIndex DiscardIndex ApplyPlan`,
@@ -37,7 +37,8 @@ const released = {
     FinishUpgrade RewriteLog CreateToken RevokeToken SetLogLevel SetNodeIntent
     ClearNodeIntent RemoveNode Reroute RetryFailed ApplyPlan UpdateClusterSettings
     SetExpiringSettings RevertSettings UndeleteIndex PurgeIndex CreateIndex OpenIndex
-    CloseIndex DeleteIndex UpdateIndexSettings RegisterNode AdoptIndex DiscardIndex`,
+    CloseIndex DeleteIndex UpdateIndexSettings RegisterNode AdoptIndex DiscardIndex
+    CreateLimitedToken UpdateToken`,
   local: `UpdateIndexSettings DeleteIndex OpenIndex CloseIndex UpdateClusterSettings AdoptIndex
     DiscardIndex UndeleteIndex Reroute RetryFailed ExplainShard ListDataNodes
     ListShardFigures ListRecoveries ListNodeIntents`,

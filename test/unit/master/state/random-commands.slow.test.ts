@@ -465,6 +465,7 @@ describe("random sequences of cluster state commands", () => {
     for (const kind of [
       ...kinds,
       "token.set",
+      "token.limit",
       "token.delete",
       "index.adopt",
       "index.discard",

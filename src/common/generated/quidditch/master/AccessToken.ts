@@ -9,6 +9,7 @@ export interface AccessToken {
   'expires_at_ms'?: (number | string | Long);
   'created_by'?: (string);
   'former_expires_at_ms'?: (number | string | Long);
+  'indices'?: (string)[];
   '_former_expires_at_ms'?: "former_expires_at_ms";
 }
 
@@ -19,5 +20,6 @@ export interface AccessToken__Output {
   'expires_at_ms': (number);
   'created_by': (string);
   'former_expires_at_ms'?: (number);
+  'indices': (string)[];
   '_former_expires_at_ms'?: "former_expires_at_ms";
 }

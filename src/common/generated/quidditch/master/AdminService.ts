@@ -4,6 +4,7 @@ import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
 import type { AddMemberRequest as _quidditch_master_AddMemberRequest, AddMemberRequest__Output as _quidditch_master_AddMemberRequest__Output } from '../../quidditch/master/AddMemberRequest.js';
 import type { AddMemberResponse as _quidditch_master_AddMemberResponse, AddMemberResponse__Output as _quidditch_master_AddMemberResponse__Output } from '../../quidditch/master/AddMemberResponse.js';
+import type { CreateLimitedTokenRequest as _quidditch_master_CreateLimitedTokenRequest, CreateLimitedTokenRequest__Output as _quidditch_master_CreateLimitedTokenRequest__Output } from '../../quidditch/master/CreateLimitedTokenRequest.js';
 import type { CreateTokenRequest as _quidditch_master_CreateTokenRequest, CreateTokenRequest__Output as _quidditch_master_CreateTokenRequest__Output } from '../../quidditch/master/CreateTokenRequest.js';
 import type { CreateTokenResponse as _quidditch_master_CreateTokenResponse, CreateTokenResponse__Output as _quidditch_master_CreateTokenResponse__Output } from '../../quidditch/master/CreateTokenResponse.js';
 import type { FinishUpgradeRequest as _quidditch_master_FinishUpgradeRequest, FinishUpgradeRequest__Output as _quidditch_master_FinishUpgradeRequest__Output } from '../../quidditch/master/FinishUpgradeRequest.js';
@@ -40,6 +41,8 @@ import type { TransferLeadershipRequest as _quidditch_master_TransferLeadershipR
 import type { TransferLeadershipResponse as _quidditch_master_TransferLeadershipResponse, TransferLeadershipResponse__Output as _quidditch_master_TransferLeadershipResponse__Output } from '../../quidditch/master/TransferLeadershipResponse.js';
 import type { UpdateMemberRequest as _quidditch_master_UpdateMemberRequest, UpdateMemberRequest__Output as _quidditch_master_UpdateMemberRequest__Output } from '../../quidditch/master/UpdateMemberRequest.js';
 import type { UpdateMemberResponse as _quidditch_master_UpdateMemberResponse, UpdateMemberResponse__Output as _quidditch_master_UpdateMemberResponse__Output } from '../../quidditch/master/UpdateMemberResponse.js';
+import type { UpdateTokenRequest as _quidditch_master_UpdateTokenRequest, UpdateTokenRequest__Output as _quidditch_master_UpdateTokenRequest__Output } from '../../quidditch/master/UpdateTokenRequest.js';
+import type { UpdateTokenResponse as _quidditch_master_UpdateTokenResponse, UpdateTokenResponse__Output as _quidditch_master_UpdateTokenResponse__Output } from '../../quidditch/master/UpdateTokenResponse.js';
 
 export interface AdminServiceClient extends grpc.Client {
   AddMember(argument: _quidditch_master_AddMemberRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AddMemberResponse__Output>): grpc.ClientUnaryCall;
@@ -50,6 +53,15 @@ export interface AdminServiceClient extends grpc.Client {
   addMember(argument: _quidditch_master_AddMemberRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_AddMemberResponse__Output>): grpc.ClientUnaryCall;
   addMember(argument: _quidditch_master_AddMemberRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_AddMemberResponse__Output>): grpc.ClientUnaryCall;
   addMember(argument: _quidditch_master_AddMemberRequest, callback: grpc.requestCallback<_quidditch_master_AddMemberResponse__Output>): grpc.ClientUnaryCall;
+  
+  CreateLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
+  CreateLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
+  CreateLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
+  CreateLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
+  createLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
+  createLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
+  createLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
+  createLimitedToken(argument: _quidditch_master_CreateLimitedTokenRequest, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
   
   CreateToken(argument: _quidditch_master_CreateTokenRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
   CreateToken(argument: _quidditch_master_CreateTokenRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_CreateTokenResponse__Output>): grpc.ClientUnaryCall;
@@ -209,10 +221,21 @@ export interface AdminServiceClient extends grpc.Client {
   updateMember(argument: _quidditch_master_UpdateMemberRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_UpdateMemberResponse__Output>): grpc.ClientUnaryCall;
   updateMember(argument: _quidditch_master_UpdateMemberRequest, callback: grpc.requestCallback<_quidditch_master_UpdateMemberResponse__Output>): grpc.ClientUnaryCall;
   
+  UpdateToken(argument: _quidditch_master_UpdateTokenRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  UpdateToken(argument: _quidditch_master_UpdateTokenRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  UpdateToken(argument: _quidditch_master_UpdateTokenRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  UpdateToken(argument: _quidditch_master_UpdateTokenRequest, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  updateToken(argument: _quidditch_master_UpdateTokenRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  updateToken(argument: _quidditch_master_UpdateTokenRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  updateToken(argument: _quidditch_master_UpdateTokenRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  updateToken(argument: _quidditch_master_UpdateTokenRequest, callback: grpc.requestCallback<_quidditch_master_UpdateTokenResponse__Output>): grpc.ClientUnaryCall;
+  
 }
 
 export interface AdminServiceHandlers extends grpc.UntypedServiceImplementation {
   AddMember: grpc.handleUnaryCall<_quidditch_master_AddMemberRequest__Output, _quidditch_master_AddMemberResponse>;
+  
+  CreateLimitedToken: grpc.handleUnaryCall<_quidditch_master_CreateLimitedTokenRequest__Output, _quidditch_master_CreateTokenResponse>;
   
   CreateToken: grpc.handleUnaryCall<_quidditch_master_CreateTokenRequest__Output, _quidditch_master_CreateTokenResponse>;
   
@@ -250,10 +273,13 @@ export interface AdminServiceHandlers extends grpc.UntypedServiceImplementation 
   
   UpdateMember: grpc.handleUnaryCall<_quidditch_master_UpdateMemberRequest__Output, _quidditch_master_UpdateMemberResponse>;
   
+  UpdateToken: grpc.handleUnaryCall<_quidditch_master_UpdateTokenRequest__Output, _quidditch_master_UpdateTokenResponse>;
+  
 }
 
 export interface AdminServiceDefinition extends grpc.ServiceDefinition {
   AddMember: MethodDefinition<_quidditch_master_AddMemberRequest, _quidditch_master_AddMemberResponse, _quidditch_master_AddMemberRequest__Output, _quidditch_master_AddMemberResponse__Output>
+  CreateLimitedToken: MethodDefinition<_quidditch_master_CreateLimitedTokenRequest, _quidditch_master_CreateTokenResponse, _quidditch_master_CreateLimitedTokenRequest__Output, _quidditch_master_CreateTokenResponse__Output>
   CreateToken: MethodDefinition<_quidditch_master_CreateTokenRequest, _quidditch_master_CreateTokenResponse, _quidditch_master_CreateTokenRequest__Output, _quidditch_master_CreateTokenResponse__Output>
   FinishUpgrade: MethodDefinition<_quidditch_master_FinishUpgradeRequest, _quidditch_master_FinishUpgradeResponse, _quidditch_master_FinishUpgradeRequest__Output, _quidditch_master_FinishUpgradeResponse__Output>
   GetUpgrade: MethodDefinition<_quidditch_master_GetUpgradeRequest, _quidditch_master_GetUpgradeResponse, _quidditch_master_GetUpgradeRequest__Output, _quidditch_master_GetUpgradeResponse__Output>
@@ -272,4 +298,5 @@ export interface AdminServiceDefinition extends grpc.ServiceDefinition {
   SetLogLevel: MethodDefinition<_quidditch_master_SetLogLevelRequest, _quidditch_master_SetLogLevelResponse, _quidditch_master_SetLogLevelRequest__Output, _quidditch_master_SetLogLevelResponse__Output>
   TransferLeadership: MethodDefinition<_quidditch_master_TransferLeadershipRequest, _quidditch_master_TransferLeadershipResponse, _quidditch_master_TransferLeadershipRequest__Output, _quidditch_master_TransferLeadershipResponse__Output>
   UpdateMember: MethodDefinition<_quidditch_master_UpdateMemberRequest, _quidditch_master_UpdateMemberResponse, _quidditch_master_UpdateMemberRequest__Output, _quidditch_master_UpdateMemberResponse__Output>
+  UpdateToken: MethodDefinition<_quidditch_master_UpdateTokenRequest, _quidditch_master_UpdateTokenResponse, _quidditch_master_UpdateTokenRequest__Output, _quidditch_master_UpdateTokenResponse__Output>
 }

@@ -7,10 +7,12 @@ export interface CreateTokenResponse {
   'secret'?: (string);
   'token'?: (_quidditch_master_AccessToken | null);
   'cluster_version'?: (number | string | Long);
+  'warnings'?: (string)[];
 }
 
 export interface CreateTokenResponse__Output {
   'secret': (string);
   'token': (_quidditch_master_AccessToken__Output | null);
   'cluster_version': (number);
+  'warnings': (string)[];
 }

@@ -1,5 +1,6 @@
 // Original file: proto/master.proto
 
+import type { TokenLimits as _quidditch_master_TokenLimits, TokenLimits__Output as _quidditch_master_TokenLimits__Output } from '../../quidditch/master/TokenLimits.js';
 
 export interface GetAccessResponse {
   'name'?: (string);
@@ -7,6 +8,8 @@ export interface GetAccessResponse {
   'rejection'?: (string);
   'http_port'?: (number);
   'http_has_tls'?: (boolean);
+  'limits'?: (_quidditch_master_TokenLimits | null);
+  'has_lost_revision'?: (boolean);
 }
 
 export interface GetAccessResponse__Output {
@@ -15,4 +18,6 @@ export interface GetAccessResponse__Output {
   'rejection': (string);
   'http_port': (number);
   'http_has_tls': (boolean);
+  'limits': (_quidditch_master_TokenLimits__Output | null);
+  'has_lost_revision': (boolean);
 }

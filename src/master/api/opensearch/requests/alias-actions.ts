@@ -14,6 +14,7 @@ import { noSuchIndex } from "../../../../common/rest/index-expressions.js";
 import { requireUnblocked, selectNamedIndices, shownAliasNames } from "./index-selection.js";
 import { requireFilter } from "./query-check.js";
 import { requireExplicitIndexNames } from "../../operations/explicit-names.js";
+import { limitIn, requireAllowedNames } from "../../operations/limited-state.js";
 
 type RequestOf<Kind> = Extract<RequestedAction, { readonly kind: Kind }>;
 
@@ -37,6 +38,7 @@ export function* resolveActions(
       names.push(resolveNames(name, nowMs));
       yield;
     }
+    requireAllowedAliases(request, state);
     if (request.kind === "removeIndex") requireExplicitIndexNames(names.join(","), state);
     const indices = yield* selectOpenIndices(names, state);
     requireNoBackingIndex(request, indices);
@@ -57,6 +59,13 @@ export function* resolveActions(
   if (groups.length === 0 && !allowsNoActions) throw missingAliases(requests.flatMap(aliasesIn));
   yield* requireValidGroups(groups, state);
   return groups.flatMap((group) => commandActions(group, state));
+}
+
+function requireAllowedAliases(request: RequestedAction, state: ClusterState): void {
+  const limit = limitIn(state);
+  if (limit === undefined) return;
+  if (request.kind === "remove") requireAllowedNames(request.aliases, state);
+  else for (const alias of aliasesIn(request)) limit.require(alias);
 }
 
 /**

@@ -17,6 +17,7 @@ import { selectNames } from "../../../../common/rest/index-expressions.js";
 import { LazyJson, membersInSteps } from "../../../../common/rest/lazy-json.js";
 import { flagOf, type Query } from "../../../../common/rest/parameters.js";
 import type { ReadRequest, RouteResponse } from "../../rest/route.js";
+import { limitIn } from "../../operations/limited-state.js";
 
 interface Selection extends Pick<ReadRequest, "view" | "part" | "query" | "slicer"> {
   /** False for a route that does not accept data streams. */
@@ -111,7 +112,7 @@ export function* selectIndices(
   state: ClusterState,
   hasStreams = true,
 ): Generator<undefined, readonly IndexRecord[]> {
-  const scope = { catalog: catalogOf(state), hasAliases: true, hasStreams };
+  const scope = { catalog: catalogOf(state), hasAliases: true, hasStreams, limit: limitIn(state) };
   return recordsOf(yield* selectNames(expression, query, scope), state);
 }
 
@@ -126,7 +127,7 @@ export function* selectNamedIndices(
   query: Query,
   state: ClusterState,
 ): Generator<undefined, readonly IndexRecord[]> {
-  const scope = { catalog: catalogOf(state), hasAliases: false };
+  const scope = { catalog: catalogOf(state), hasAliases: false, limit: limitIn(state) };
   return recordsOf(yield* selectNames(expression, query, scope), state);
 }
 

@@ -42,6 +42,8 @@ import {
   responseBody,
   text,
 } from "../../rest/schema.js";
+import { requireAllowedNames } from "../../operations/limited-state.js";
+import { limitOfChange, withoutForbiddenNames } from "../requests/limited-changes.js";
 
 const aliasOptions = {
   "filter?": open,
@@ -138,6 +140,7 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
   });
   const expression = request.part("name");
   const names = aliasNamesIn(expression);
+  requireAllowedNames(names, request.view.state);
   const isSelected = aliasMatcher(names);
   const foundNames = new Set<string>();
   const found = await request.slicer.runAll(
@@ -190,7 +193,8 @@ async function updateAliases(
     const command = { kind: "index.aliases", actions } as const;
     if (actions.length > 0) await deps.writer.write(command, writeOptions(change.context));
   } catch (thrown) {
-    throw aliasConflictOf(thrown) ?? thrown;
+    const error = withoutForbiddenNames(thrown, limitOfChange(change, deps));
+    throw aliasConflictOf(error) ?? error;
   }
   return { acknowledged: true };
 }

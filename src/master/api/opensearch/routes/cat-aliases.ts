@@ -5,6 +5,7 @@ import { aliasMatcher, aliasNamesIn } from "../requests/alias-checks.js";
 import { listed, tableRoute, type Row } from "../responses/cat-table.js";
 import { selectedIndices, shownAliasNames } from "../requests/index-selection.js";
 import type { ApiRoute } from "../../rest/route.js";
+import { requireAllowedNames } from "../../operations/limited-state.js";
 
 export const catAliases: ApiRoute = tableRoute({
   paths: ["/_cat/aliases", "/_cat/aliases/:alias"],
@@ -20,7 +21,9 @@ export const catAliases: ApiRoute = tableRoute({
   ],
   find: async (request) => {
     const { part, slicer } = request;
-    const isSelected = aliasMatcher(aliasNamesIn(part("alias")));
+    const names = aliasNamesIn(part("alias"));
+    requireAllowedNames(names, request.view.state);
+    const isSelected = aliasMatcher(names);
     const indices = await selectedIndices(request, "read", { expand_wildcards: "all" });
     const rows: Row[] = [];
     await slicer.runAll(

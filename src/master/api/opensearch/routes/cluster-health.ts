@@ -57,6 +57,8 @@ import {
 } from "../../../../common/rest/index-expressions.js";
 import { matcherOf, plainNames, selectIndices } from "../requests/index-selection.js";
 import { awaitUpcomingMoves, coversUpcomingMoves } from "../requests/upcoming-moves.js";
+import { limitIn, viewFor } from "../../operations/limited-state.js";
+import type { ReadMode } from "../../read-policy.js";
 
 const waitParameters = [
   "wait_for_status",
@@ -142,10 +144,13 @@ async function respondHealth(
   const startedMs = clock.monotonicMs();
   // With a timeout of 0, the request still needs time to read the state.
   const readMs = waitMs === 0 ? callBudgetDefaultMs : Math.min(waitMs, callBudgetDefaultMs);
-  let view = await reader.read(readModeOf(query, deps), {
-    deadlineMs: startedMs + readMs,
-    signal,
-  });
+  const read = async (mode: ReadMode, untilMs: number): Promise<ReadView> =>
+    viewFor(
+      request.context.caller,
+      await reader.read(mode, { deadlineMs: untilMs, signal }),
+      slicer,
+    );
+  let view = await read(readModeOf(query, deps), startedMs + readMs);
   let timedOut = false;
   const select = { expression: part("index") || "_all", query };
   let scope = await slicer.runAll(scopeOf(view.state, select));
@@ -157,8 +162,7 @@ async function respondHealth(
       if (!coversUpcomingMoves(query, deps)) break;
       const wait = { version, indexNames: scope?.names, deadlineMs };
       timedOut = !(await asWaiter(waiters, () => awaitUpcomingMoves(wait, request, deps)));
-      const limits = { deadlineMs: clock.monotonicMs() + readMs, signal };
-      view = await reader.read("linearizable", limits);
+      view = await read("linearizable", clock.monotonicMs() + readMs);
       scope = await slicer.runAll(scopeOf(view.state, select));
       if (conditionsTest(conditions, scope)(view.state)) break;
       continue;
@@ -169,7 +173,7 @@ async function respondHealth(
     const isLate = deadlineMs <= clock.monotonicMs();
     const wait = (): Promise<Awaited<true>> => awaitState(check, { deadlineMs, signal }, deps);
     timedOut = isLate || (await asWaiter(waiters, wait)).kind !== "met";
-    view = await reader.read("local", { deadlineMs, signal });
+    view = await read("local", deadlineMs);
     scope = await slicer.runAll(scopeOf(view.state, select));
   }
   const totals = await slicer.runAll(totalsOf(view.state, scope));
@@ -222,7 +226,8 @@ function* scopeOf(
   { expression, query }: { readonly expression: string; readonly query: Query },
 ): Generator<undefined, Scope> {
   const kinds = expandWildcardsOf(query, new Set(["all"]));
-  if (kinds.has("all") && (expression === "_all" || expression === "*")) return undefined;
+  const isAll = kinds.has("all") && (expression === "_all" || expression === "*");
+  if (isAll && limitIn(state) === undefined) return undefined;
   const lenient = { ignore_unavailable: "true", expand_wildcards: [...kinds].join(",") };
   const found = yield* selectIndices(expression, lenient, state);
   // A name that begins with `-` is an exclusion, never the name of an index.

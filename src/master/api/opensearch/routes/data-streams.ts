@@ -34,6 +34,12 @@ import {
 } from "../../rest/schema.js";
 import { requireUnblocked } from "../requests/index-selection.js";
 import { shardsSummary, sumOf } from "./index-stats.js";
+import { requireAllowedNames } from "../../operations/limited-state.js";
+import {
+  limitOfChange,
+  requireCreatable,
+  withoutForbiddenNames,
+} from "../requests/limited-changes.js";
 
 const streamSchema = object({
   ...all(text, "name status template?"),
@@ -75,11 +81,7 @@ export const dataStreamRoutes: readonly ApiRoute[] = [
     operation: "CreateDataStream",
     summary: "Create a data stream from its index template",
     response: acknowledged,
-    respond: async ({ part, context, warn }, { api }) => {
-      const { warnings } = await api.call("CreateDataStream", { name: part("name") }, context);
-      warn(warnings);
-      return { acknowledged: true };
-    },
+    respond: createStream,
   }),
   changeRoute({
     methods: ["DELETE"],
@@ -91,10 +93,22 @@ export const dataStreamRoutes: readonly ApiRoute[] = [
   }),
 ];
 
+async function createStream(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
+  const name = change.part("name");
+  requireCreatable(name, change, deps);
+  try {
+    change.warn((await deps.api.call("CreateDataStream", { name }, change.context)).warnings);
+  } catch (thrown) {
+    throw withoutForbiddenNames(thrown, limitOfChange(change, deps));
+  }
+  return { acknowledged: true };
+}
+
 /** Unlike in OpenSearch, an index or an alias also gets 404. Clients of 0.6 can rely on that. */
 function selectedStreams({ view, part, slicer }: ReadRequest): Promise<Stream[]> {
   const { state } = view;
   const names = (part("name") || "*").split(",").filter((name) => name !== "");
+  requireAllowedNames(names, state);
   const [unknown] = unknownStreams(names, state);
   if (unknown !== undefined) throw noSuchIndex(unknown);
   return slicer.runAll(selectStreams(names, state));
@@ -161,6 +175,7 @@ async function deleteStreams(change: ChangeRequest, { api }: HttpDeps): Promise<
   const expression = change.part("name");
   requireExplicitIndexNames(expression, state);
   const given = expression.split(",");
+  requireAllowedNames(given, state);
   const streams = await change.slicer.runAll(selectStreams(given, state));
   for (const { indices } of streams) requireUnblocked(indices, "delete");
   const names = streams.map(({ name }) => name);

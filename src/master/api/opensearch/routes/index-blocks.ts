@@ -7,6 +7,7 @@ import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from ".
 import { flag, listOf, object, responseBody, text } from "../../rest/schema.js";
 import { writeSettings } from "./index-settings.js";
 import { requireExplicitIndexNames } from "../../operations/explicit-names.js";
+import { limitOfChange, requireAllowedSettings } from "../requests/limited-changes.js";
 
 const blocks = ["delete", "metadata", "read", "read_only", "write"] as const;
 
@@ -31,6 +32,7 @@ export const indexBlockRoutes: readonly ApiRoute[] = [
 
 async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const key = `index.blocks.${blockOf(change.part("block"))}`;
+  requireAllowedSettings([key], limitOfChange(change, deps));
   const view = await change.read();
   requireExplicitIndexNames(change.part("index"), view.state);
   const selected = await selectedIndices({ ...change, view }, "write", {

@@ -53,6 +53,7 @@ import {
   shownSettings,
 } from "../responses/settings.js";
 import { flatSettingsOf, openSearchVersion } from "../../operations/flat-settings.js";
+import { limitOfChange, requireAllowedSettings } from "../requests/limited-changes.js";
 
 export const indexSettingsRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -150,6 +151,7 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   await change.slicer.runAll(requireSmallSettings(inner));
   const given: FlatSettings = isJsonObject(inner) ? indexSettingsOf(inner, "settings") : new Map();
   if (given.size === 0) throw invalidRequest("no settings to update");
+  requireAllowedSettings(given.keys(), limitOfChange(change, deps));
   const keepsExisting = flagOf(query, "preserve_existing");
   const { state } = deps.controlPlane.local();
   const view = await change.read();

@@ -62,6 +62,12 @@ import { newMappingOf } from "../requests/requested-mappings.js";
 import { requireExplicitIndexNames } from "../../operations/explicit-names.js";
 import { streamWriterProblem } from "../../../state/streams/stream-checks.js";
 import { isStream } from "../../../state/streams/streams.js";
+import {
+  limitOfChange,
+  requireAllowedParts,
+  requireCreatable,
+  withoutForbiddenNames,
+} from "../requests/limited-changes.js";
 
 export const waitParameter = "wait_for_active_shards";
 const shardsAcknowledged = { acknowledged: flag, shards_acknowledged: flag };
@@ -136,6 +142,7 @@ export const indexRoutes: readonly ApiRoute[] = [
 
 async function createIndex(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const name = change.part("index");
+  requireCreatable(name, change, deps);
   const copiesMin = copiesMinOf(change.query);
   requireIndexFields(change.body);
   const { state } = deps.controlPlane.local();
@@ -160,6 +167,7 @@ export async function addIndex(
   deps: HttpDeps,
 ): Promise<boolean> {
   const { state: local } = deps.controlPlane.local();
+  requireAllowedParts(index, limitOfChange(change, deps));
   const warnings = await change.slicer.runAll(
     requireValidMergedMapping(index.name, index.asked, local),
   );
@@ -177,7 +185,8 @@ export async function addIndex(
     change.warn([...created.warnings, ...warnings]);
     return created.shards_acknowledged === true;
   } catch (thrown) {
-    throw aliasConflictOf(thrown) ?? thrown;
+    const error = withoutForbiddenNames(thrown, limitOfChange(change, deps));
+    throw aliasConflictOf(error) ?? error;
   }
 }
 

@@ -42,6 +42,7 @@ import {
 import { shownSettings } from "../responses/settings.js";
 import { clusterSettings, settingValue } from "../../../../common/model/settings-table.js";
 import { httpAddressFinder, type HttpAddressOf } from "../responses/http-addresses.js";
+import { isLimited } from "../../../../common/security/access/callers.js";
 
 export const nodeHead: Readonly<Record<string, Schema>> = {
   ...all(text, "name transport_address host ip"),
@@ -70,7 +71,10 @@ export const nodeRoutes: readonly ApiRoute[] = [
       nodesSchema({ ...nodeHead, version: text, build_type: text, build_hash: text }),
     ),
     respond: async (request, deps) => {
-      const { nodes: given, metrics } = selectionOf(request);
+      const { nodes: given, metrics: requested } = selectionOf(request);
+      const metrics = isLimited(request.context.caller)
+        ? requested.filter((one) => one === "http")
+        : requested;
       // For other sections, `_local` is the master, because only that has their details.
       const isOwnAddress = given === "_local" && metrics.join() === "http";
       const expression = (isOwnAddress ? request.entryPoint.nodeId : undefined) ?? given;

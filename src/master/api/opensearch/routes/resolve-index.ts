@@ -17,6 +17,7 @@ import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js"
 import { listOf, object, responseBody, text } from "../../rest/schema.js";
 import { missingIndex } from "../responses/shard-errors.js";
 import { findStream, isStream } from "../../../state/streams/streams.js";
+import { requireAllowedNames } from "../../operations/limited-state.js";
 
 export const resolveIndexRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -70,6 +71,7 @@ function* selectedNames(
     const isExcluded = isAfterPattern && part.startsWith("-");
     const given = isExcluded ? part.slice(1) : part;
     const name = resolveNames(given, nowMs);
+    requireAllowedNames([name], state);
     const isPattern = expandsPatterns && name.includes("*");
     const names = isPattern ? yield* matching(name, kinds, state) : [name];
     isAfterPattern ||= isPattern;

@@ -32,6 +32,8 @@ import {
   requireFreeName,
   waitParameter,
 } from "./indices.js";
+import { limitIn } from "../../operations/limited-state.js";
+import { withoutForbiddenNames } from "../requests/limited-changes.js";
 
 export const rolloverRoutes: readonly ApiRoute[] = [
   changeRoute({
@@ -68,11 +70,14 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const { conditions, index: indexBody } = rolloverBodyOf(body);
   const { state } = await change.read();
   const alias = change.part("index");
+  const limit = limitIn(state);
+  limit?.require(alias);
   const old = oldIndexOf(alias, state);
   const target = { alias, index: old, givenName: change.part("newIndex") || undefined };
   const named = await change.slicer.runAll(nextIndex(state, target, deps.clock.wallMs()));
   const { name, stream } = named;
-  if (stream !== undefined) requireOnlyConditions(indexBody, alias);
+  if (stream === undefined) limit?.require(name);
+  else requireOnlyConditions(indexBody, alias);
   requireFreeName(name, state);
   await change.slicer.runAll(requireAliasNotInTemplate(alias, named, state));
   const amounts = await amountsOf(old, change, deps);
@@ -106,7 +111,12 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
     },
   };
   if (stream === undefined) await addIndex(next, change, deps);
-  else change.warn((await makeIndex(next, change.context, deps)).warnings);
+  else {
+    const created = await makeIndex(next, change.context, deps).catch((thrown: unknown) => {
+      throw withoutForbiddenNames(thrown, limit);
+    });
+    change.warn(created.warnings);
+  }
   const index = deps.controlPlane.local().state.indices.get(name);
   const isActive = index !== undefined && (await areCopiesActive([index], copiesMin, change, deps));
   return { ...response, acknowledged: true, shards_acknowledged: isActive, rolled_over: true };

@@ -56,6 +56,7 @@ import { overlappingTemplates } from "../../operations/pattern-overlap.js";
 import { requireTemplateName, requireValidTemplate } from "../requests/template-checks.js";
 import { readOutlines, TemplateComposer } from "../requests/template-composer.js";
 import { templateFeatureWarnings, templateWarnings } from "../requests/mapping-warnings.js";
+import { limitIn } from "../../operations/limited-state.js";
 
 const template = { "template?": object(indexParts), "version?": count, "_meta?": open };
 const indexTemplate = object({
@@ -225,10 +226,20 @@ async function removeTemplates(
 export function selectedTemplates(
   kind: TemplateKind,
   expression: string,
-  { templates }: ClusterState,
+  state: ClusterState,
 ): readonly Template[] {
   const isSelected = globOf(expression === "" ? "*" : expression);
-  return templates.sortedValues().filter((one) => one.kind === kind && isSelected(one.name));
+  const all = state.templates
+    .sortedValues()
+    .filter((one) => one.kind === kind && isSelected(one.name));
+  const limit = limitIn(state);
+  if (limit === undefined) return all;
+  const allowed = all.filter((one) =>
+    outlineOf(one).indexPatterns.every((pattern) => limit.covers(pattern)),
+  );
+  if (allowed.length > 0 || /^$|\*/.test(expression)) return allowed;
+  const name = expression.slice(0, 100);
+  throw limit.denial(`read the template [${name}], which is missing or applies to other indices`);
 }
 
 function templateList(
