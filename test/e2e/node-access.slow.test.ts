@@ -161,6 +161,16 @@ describe("data nodes with TLS", () => {
     expect(await allowedMethods(client, node)).toEqual([]);
     const master = { grpcAddress: secured.cluster.grpcAddress(0) };
     expect(await allowedMethods(client, master, masterMethods)).toEqual([]);
+    const name = `limited-${role}`;
+    await eventually("the audit log names the token", () => {
+      expect(auditLinesOf(secured)).toMatchObject(
+        expect.arrayContaining([
+          expect.objectContaining({ on: { name, role, indices: ["*"] } }),
+          expect.objectContaining({ caller: name, roles: [role] }),
+        ]) as object,
+      );
+      return true;
+    });
   });
 
   it("each HTTP route allows exactly the documented roles", async () => {

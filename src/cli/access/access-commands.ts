@@ -121,7 +121,9 @@ export const accessCommands: readonly Command[] = [
     flags: ["index"],
     flagTexts: { index: `${indexText} (required)` },
     summary: "Replace the indices of an access token",
-    details: ["The secret stays valid. The scrolls and tasks of the token end."],
+    details: [
+      "The secret stays valid. If the indices change, the scrolls and tasks of the token end, including those that start in the next 10 s.",
+    ],
     read: (line) => {
       const indices = [...line.texts("index")];
       if (indices.length === 0)

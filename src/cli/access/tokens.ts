@@ -71,7 +71,7 @@ function creationNote({
   const created =
     former === undefined
       ? `created token ${name} with the role ${role}${scope}${until}`
-      : `created a new secret for token ${name}; the old one is valid until ${timeText(former)}`;
+      : `created a new secret for token ${name}${scope}; the old one is valid until ${timeText(former)}`;
   return `${created}. The secret is not shown again.`;
 }
 

@@ -202,7 +202,7 @@ export function reasonOf(error: ServiceError, budgetMs: number): string {
   if (error.code === status.UNIMPLEMENTED) {
     return (
       "this port does not implement the gRPC method: use the gRPC port of the master (9301 by default), not its " +
-      "Raft port; an older master may not support the command"
+      "Raft port; an older master may not support the command, and then needs an upgrade"
     );
   }
   return connectionReason(error.details);

@@ -49,3 +49,6 @@ export function isCurrent(
 ): boolean {
   return expiresAtMs === 0 || nowMs < expiresAtMs;
 }
+
+/** Begins the name of each index of a data stream. A token names the stream instead. */
+export const backingPrefix = ".ds-";

@@ -166,7 +166,7 @@ function* applyParts(
     const name: string = isExcluded ? part.slice(1) : part;
     if (name === "" && (isExcluded || rules.expands)) throw noSuchIndex(part);
     if (rules.expands && part.startsWith("_")) throw startsWithUnderscore(part);
-    const matches = yield* matchesOfPart(name, rules);
+    const matches = yield* (isExcluded ? matchesOfExclusion : matchesOfPart)(name, rules);
     if (isExcluded) selection.remove(excludedMatchesOf(name, matches));
     else if (matches === undefined) missing.push(name);
     else selection.add(matches);
@@ -187,6 +187,10 @@ function excludedMatchesOf(name: string, matches: Match[] | undefined): Match[] 
 
 function isPattern(name: string, { expands }: SelectionRules): boolean {
   return expands && name.includes("*");
+}
+
+function* matchesOfExclusion(name: string, rules: SelectionRules): Steps<Match[] | undefined> {
+  return rules.limit?.hides(name) === true ? [] : yield* matchesOfPart(name, rules);
 }
 
 /** Returns undefined for a missing name. */

@@ -1,8 +1,11 @@
 /** The rules for the indices of a limited token. */
 import { limitedRoleOf, limitedRoles } from "../../common/base/access-role.js";
-import type { AccessToken, TokenLimits } from "../../common/model/access-token.js";
+import {
+  type AccessToken,
+  backingPrefix,
+  type TokenLimits,
+} from "../../common/model/access-token.js";
 import { limits } from "../../common/model/limits.js";
-import { backingPrefix } from "../../common/security/access/index-limit.js";
 import { rejection, type Rejection } from "./outcome.js";
 import { indexNameProblem, invalid } from "./validation.js";
 

@@ -85,6 +85,7 @@ export async function rollNodes(options: RollingOptions): Promise<readonly strin
       for (const master of cluster.masters) master.program = options.oldProgram;
       cluster.startAll();
       started = await start(cluster, oldNode);
+      await untilGreen(cluster);
       const { current } = await featureVersionsOf([cluster.grpcAddress(0)]);
       isFrom07 ||= current >= featureVersions.diskFormats;
       problems.push(...(await rollThrough(cluster, started, name, options)));

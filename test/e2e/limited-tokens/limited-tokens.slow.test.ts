@@ -1,9 +1,9 @@
 /** Tokens that are limited to some indices, on a real master and two data nodes. */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { limitedRoles } from "../../../src/common/base/access-role.js";
 import { limitedRoutes, routeKeyOf } from "../../../src/common/security/access/limited-routes.js";
-import { runAdmin } from "../../support/admin-program.js";
+import { type AdminRun, runAdmin } from "../../support/admin-program.js";
 import { send } from "../../support/node/http-requests.js";
 import { ProcessCluster } from "../../support/process-cluster.js";
 import { sendRandomRequests } from "./random-requests.js";
@@ -13,6 +13,7 @@ import { Scene } from "./scene.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 import { mutants } from "./mutants.js";
 import { runBlock } from "../../support/page-commands.js";
+import { lifetimeMs } from "../../bench/processor-time.js";
 
 const timeout = 240_000;
 let scene: Scene;
@@ -65,6 +66,40 @@ it("the commands of docs/security.md create and change a token", async () => {
   await runBlock("docs/security.md", "token update", { variables });
   expect(await scene.admin("token list")).toMatch(/^shop +writer .* shop-\*$/m);
 });
+
+it("a second token create cannot give the old secret other indices", async () => {
+  const create = (...flags: string[]): Promise<AdminRun> =>
+    runAdmin(
+      "token",
+      "create",
+      "twice",
+      "--role",
+      "reader",
+      ...flags,
+      "--endpoint",
+      scene.cluster.grpcAddress(0),
+    );
+  for (const flags of [["--index", "a"], ["--index", "a"], []])
+    expect((await create(...flags)).stderr).toContain(" for a");
+  expect((await create("--index", "b")).stderr).toContain("token update");
+  expect(await create("--index", "b", "--overlap", "0s")).toMatchObject({ code: 0 });
+});
+
+it.each(["", "/shop-*"])(
+  "a request that waits for /_cluster/health%s leaves the master idle",
+  async (path) => {
+    await scene.asAdmin("PUT /shop-a/_settings", { number_of_replicas: 9 });
+    onTestFinished(async () => {
+      await scene.asAdmin("PUT /shop-a/_settings", { number_of_replicas: 0 });
+    });
+    const { pid } = scene.cluster.master(0);
+    const beforeMs = lifetimeMs(pid);
+    const route = `GET /_cluster/health${path}?wait_for_status=green&timeout=3s`;
+    expect(await scene.as("shipper", { route })).toMatchObject({ status: 408 });
+    // A loop without a pause would use most of the 3 s.
+    expect(lifetimeMs(pid) - beforeMs).toBeLessThan(1000);
+  },
+);
 
 it("a data node counts all denials, and logs few of them", async () => {
   const node = scene.cluster.node(1);

@@ -52,6 +52,7 @@ export async function sendRandomRequests(scene: Scene, seed: number, count: numb
   for (const one of fc.sample(step, { seed, numRuns: count })) {
     const { action, ...target } = one.alias;
     await send(scene.cluster.node(), "POST /_aliases", { actions: [{ [action]: target }] });
+    await checkAlias(scene, target.alias);
     const before = await scene.forbiddenContents();
     const roles = limitedRoutes.get(routeKeyOf(one.route)) ?? [];
     const role = roles.includes(one.role) ? one.role : "writer";
@@ -65,6 +66,15 @@ export async function sendRandomRequests(scene: Scene, seed: number, count: numb
     if (!one.route.startsWith("GET")) await scene.restoreAllowed();
   }
   expect([...statuses]).toEqual(expect.arrayContaining([200, 403]));
+}
+
+/** An alias is usable only if its name and all its indices are allowed. */
+async function checkAlias(scene: Scene, alias: string): Promise<void> {
+  const { status, body } = await send<object>(scene.cluster.node(), `GET /_alias/${alias}`);
+  const names = [alias, ...(status === 200 ? Object.keys(body) : [])];
+  const found = await scene.as("reader", { route: `GET /${alias}/_search` });
+  expect(found.status, names.join()).toBe(names.join().includes("hush") ? 403 : status);
+  await scene.as("reader", { route: `GET /${alias}*/_search` });
 }
 
 function varied(route: string, letter: string, options: readonly string[]): string {

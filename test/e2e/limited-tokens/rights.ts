@@ -45,7 +45,9 @@ export async function checkWriter(scene: Scene): Promise<void> {
     { "routing.allocation.require._name": "n1" },
     { "index.plugins.index_state_management.policy_id": "kept" },
     { index: { blocks: { delete: true } } },
-    { "blocks.read_only_allow_delete": true },
+    ...["read_only_allow_delete", "read_only", "metadata"].map((name) => ({
+      [`blocks.${name}`]: true,
+    })),
   ];
   await expectStatuses(scene, "writer", [
     ...reserved.flatMap((settings): Case[] => [
@@ -78,6 +80,8 @@ export async function checkReader(scene: Scene): Promise<void> {
     [200, "GET /.ds-logs-000001/_doc/1"],
     [200, "GET /shop-all/_count"],
     [403, "GET /shop-mixed/_count"],
+    ...["_count", "_mapping"].map((one): Case => [200, `GET /*,-hush,-missing/${one}`]),
+    [200, "GET /_alias/*,-other"],
     [403, "GET /orders-hush/_doc/1"],
     [403, "GET /_cat/aliases/other"],
     [403, "GET /_data_stream/other"],
@@ -85,6 +89,8 @@ export async function checkReader(scene: Scene): Promise<void> {
   ]);
   const denied = await scene.as("reader", { route: "GET /other/_search" });
   expect(JSON.stringify(denied.body)).toMatch(/token \[reader\].*\[logs, orders, shop-\*\]/);
+  const mixed = await scene.as("reader", { route: "GET /shop-mixed/_search" });
+  expect(JSON.stringify(mixed.body)).toContain("that alias has an index that the token lacks");
   const docs = ["orders", "hush"].map((name) => ({ _index: name, _id: "1" }));
   const read = await scene.as("reader", { route: "POST /_mget", body: { docs } });
   const error = { type: "security_exception" };

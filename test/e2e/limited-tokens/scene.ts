@@ -19,8 +19,8 @@ export interface Server {
   readonly url: string;
 }
 
-export const allowedFlags = "--index shop-* --index orders --index logs";
-export const year: number = new Date().getUTCFullYear();
+const allowedFlags = "--index shop-* --index orders --index logs";
+const year = new Date().getUTCFullYear();
 /** The second one begins with an allowed name. */
 export const forbiddenIndices: readonly string[] = ["hush", "orders-hush", `hush-${year}`];
 const forbiddenState = [...forbiddenIndices, "hush-closed", "logs-hush", ".ds-logs-hush-*"].join();

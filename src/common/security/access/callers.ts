@@ -2,7 +2,6 @@
  * Callers (the clients and masters that send requests), their roles, and the permissions of each
  * role. permissions.ts lists the permission that each method requires.
  */
-import type { IncomingHttpHeaders } from "node:http";
 import type { Duplex } from "node:stream";
 
 import { type AccessRole, accessRoles, type LimitedRole } from "../../base/access-role.js";
@@ -135,7 +134,7 @@ export function denialOf(
 
 /**
  * Returns the token in the header `Authorization`, where it can also be the password of any user.
- * Other credentials are ignored, because OpenSearch clients and scrapers send theirs to every server.
+ * Other credentials are ignored, because OpenSearch clients and scrapers send theirs everywhere.
  */
 export function secretOf(header = ""): string | undefined {
   const [, encoded] = /^Basic +(\S+) *$/i.exec(header) ?? [];
@@ -147,7 +146,7 @@ export function secretOf(header = ""): string | undefined {
  * Returns the values of `WWW-Authenticate`. Many clients send a password only after the challenge
  * `Basic`. A browser would open a dialog for it, so our pages send `X-Requested-With`.
  */
-export function challengesFor(headers: IncomingHttpHeaders): string[] {
+export function challengesFor(headers: Readonly<Record<string, unknown>>): string[] {
   const isFromPage = headers[requestedWithField] !== undefined;
   return isFromPage ? ["Bearer"] : ['Basic realm="quidditch"', "Bearer"];
 }

@@ -5,15 +5,19 @@
  * only names that the client has sent.
  */
 import { MasterError } from "../../base/errors.js";
-import type { CatalogIndex, IndexCatalog } from "../../rest/index-expressions.js";
+import { backingPrefix } from "../../model/access-token.js";
 import type { LimitedCaller } from "./callers.js";
-
-/** The start of the name of each index in a data stream. */
-export const backingPrefix = ".ds-";
 
 const shownNameLengthMax = 255;
 
-type Catalog = Pick<IndexCatalog, "indices" | "indexNamesOf">;
+interface CatalogIndex {
+  readonly stream?: { readonly name: string } | undefined;
+}
+
+interface Catalog {
+  readonly indices: { get(name: string): CatalogIndex | undefined };
+  indexNamesOf(alias: string): readonly string[];
+}
 
 export class IndexLimit {
   readonly caller: LimitedCaller;
@@ -55,9 +59,16 @@ export class IndexLimit {
     return isAllowed(name) && catalog.indexNamesOf(name).every(isAllowed);
   }
 
+  /** True if no pattern matches the name, so that its exclusion has no effect. */
+  hides(name: string): boolean {
+    return !name.includes("*") && !this.covers(name) && !this.allows(name);
+  }
+
   /** @throws MasterError */
   require(name: string): void {
-    if (!this.allows(name)) throw this.denial(`use [${name.slice(0, shownNameLengthMax)}]`);
+    if (this.allows(name)) return;
+    const why = this.covers(name) ? ", because that alias has an index that the token lacks" : "";
+    throw this.denial(`use [${name.slice(0, shownNameLengthMax)}]${why}`);
   }
 
   /** @param action Completes the sentence "The token may not ...". */

@@ -40,6 +40,7 @@ export interface AuditEntry {
     readonly name: string;
     readonly via: string;
     readonly roles: readonly string[];
+    readonly limits?: { readonly role: string };
   };
   readonly from: string;
   /** The original caller, if another master or a data node has forwarded the request. */
@@ -110,7 +111,8 @@ export class AuditLog implements Audit {
       this.#suppressedCount += 1;
       return;
     }
-    const { name, via, roles } = caller;
+    const { name, via, limits } = caller;
+    const roles = limits === undefined ? caller.roles : [limits.role];
     const suppressedCount = outcome === "denied" ? this.#takeSuppressedCount() : undefined;
     this.#add({
       caller: name,
@@ -333,7 +335,12 @@ const loggedFields: ReadonlySet<string> = new Set([
  * none. The log contains nothing else of a request, so it cannot contain secrets.
  */
 export function namesIn(request: unknown): Names | undefined {
-  const picked = pick(request, 0);
+  // CreateLimitedToken has its names in `token`. In other requests, that field is a secret.
+  const { token } = (request ?? {}) as { readonly token?: unknown };
+  const picked = pick(
+    typeof token === "object" ? { ...token, ...(request as object) } : request,
+    0,
+  );
   return typeof picked === "object" && !Array.isArray(picked) ? (picked as Names) : undefined;
 }
 

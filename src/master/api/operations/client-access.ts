@@ -6,19 +6,30 @@ import type { ServerDeps } from "../deps.js";
 import type { CallContext } from "../call-context.js";
 import { isCurrent } from "../../../common/model/access-token.js";
 
-export interface AccessDeps extends Pick<ServerDeps, "self" | "controlPlane"> {
+export interface AccessDeps extends Pick<ServerDeps, "self" | "controlPlane" | "clock"> {
   readonly admission: Admission;
 }
 
 type Request = HandlerRequest<"GetAccess">;
 type Response = HandlerResponse<"GetAccess">;
 
-export function getAccess(
+/** A node tries each master in turn, so none may wait long for a leader. */
+const confirmationMs = 1000;
+
+/**
+ * Invariant: only a current state can prove that a token is unknown. A master that is behind would
+ * otherwise make a node reject a valid token, and shippers drop the rejected lines.
+ */
+export async function getAccess(
   request: Request,
-  _context: CallContext,
-  { self, admission, controlPlane }: AccessDeps,
-): Response {
+  { signal }: CallContext,
+  { self, admission, controlPlane, clock }: AccessDeps,
+): Promise<Response> {
   if (request.checked_name !== "") return { has_lost_revision: hasLost(request, controlPlane) };
+  if (admission.identify(request.token).kind === "unknown") {
+    const deadlineMs = clock.monotonicMs() + confirmationMs;
+    await controlPlane.read("linearizable", { deadlineMs, signal });
+  }
   const client = clientOf(request, admission);
   const { port } = splitAddress(self.httpAddress);
   return { ...client, http_port: port, http_has_tls: self.hasHttpTls === true };

@@ -36,8 +36,7 @@ export function viewFor(
 
 /** Checks the names in a list that a route does not pass to `resolveExpression`. */
 export function requireAllowedNames(names: readonly string[], state: ClusterState): void {
-  for (const name of names.map((one) => one.replace(/^-/, "")))
-    if (!/^(_all)?$|\*/.test(name)) limitIn(state)?.require(name);
+  for (const name of names) if (!/^(_all)?$|^-|\*/.test(name)) limitIn(state)?.require(name);
 }
 
 function* limitedView(view: ReadView, limit: IndexLimit): Steps<ReadView> {

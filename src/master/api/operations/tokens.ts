@@ -89,7 +89,7 @@ export async function createToken(
   };
   const { version } = await deps.writer.write(command, writeOptions(context));
   const fields = { event: "token-created", token: name, role, by: caller.name, origin };
-  deps.log.info(fields, "created a secret for an access token");
+  deps.log.info({ ...fields, indices: request.indices }, "created a secret for an access token");
   const token = deps.controlPlane.local().state.tokens.get(name);
   return {
     secret,

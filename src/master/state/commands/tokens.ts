@@ -102,7 +102,7 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
     roleProblem(command, indices) ??
     expiryProblem(command, nowMs) ??
     sameSecretProblem(draft, hash) ??
-    (keepsFormerSecret ? changedRoleProblem(known, role) : undefined) ??
+    (keepsFormerSecret ? changedRightsProblem(known, command) : undefined) ??
     (known === undefined ? evictExpiredIfFull(draft) : undefined);
   if (why !== undefined) return rejected(why);
   const limited = indices && { limits: limitsOf(known, { role, indices }, draft.version) };
@@ -159,15 +159,24 @@ function sameSecretProblem(draft: Draft, hash: string): Rejection | undefined {
 }
 
 /**
- * A new secret must not change the role of a token while the former secret stays valid, because the
- * list of tokens shows only one role for each token.
+ * A new secret must not change the rights of a token while the former secret stays valid, because
+ * both secrets have the same rights.
  */
-function changedRoleProblem({ name, role }: AccessToken, newRole: string): Rejection | undefined {
-  if (role === newRole) return undefined;
+function changedRightsProblem(known: AccessToken, next: TokenSet): Rejection | undefined {
+  const { name, role, limits: before } = known;
+  const advice = "revoke the old secret immediately (--overlap 0s), or choose another name";
+  if (role !== next.role) {
+    const text =
+      `token [${name}] has role [${role}]: its old secret cannot stay valid if the role changes to ` +
+      `[${next.role}]; ${advice}`;
+    return rejection("wrong_state", text, { token: name, role });
+  }
+  const { indices } = next;
+  if (indices === undefined || limitsOf(known, { role, indices }, 0) === before) return undefined;
   const text =
-    `token [${name}] has role [${role}]: its old secret cannot stay valid if the role changes to ` +
-    `[${newRole}]; revoke the old secret immediately (--overlap 0s), or choose another name`;
-  return rejection("wrong_state", text, { token: name, role });
+    `token [${name}] exists with other indices, and its old secret would get the new ones. ` +
+    `To change them, use \`token update\`. Otherwise, ${advice}`;
+  return rejection("wrong_state", text, { token: name });
 }
 
 function evictExpiredIfFull(draft: Draft): Rejection | undefined {

@@ -13,7 +13,7 @@ import {
   keptResultsLengthMax,
   runningTasksCountMax,
 } from "./limits.js";
-import type { WatchOwner } from "../cluster/owners.js";
+import type { WatchOwner } from "../owner-watch.js";
 
 /** Numbers are random, so that a restarted node does not reuse the ID of a lost task. */
 export const taskNumberMin: number = 10 ** 14;

@@ -3,9 +3,7 @@ import type { Clock } from "../../../common/base/clock.js";
 import { pause } from "../../../common/host/pause.js";
 import type { Caller } from "../../../common/security/access/callers.js";
 import { accessCacheMs, accessCacheMsMax } from "../limits.js";
-
-/** Calls `end` once the owner has lost its rights. Returns a function that cancels this. */
-export type WatchOwner = (owner: string, end: () => void) => () => void;
+import type { WatchOwner } from "../owner-watch.js";
 
 /** Calls a master. */
 export type HasLostRevision = (name: string, revision: number) => Promise<boolean>;

@@ -46,8 +46,8 @@ export type Reply =
 
 export const missingPointType = "search_context_missing_exception";
 export const missingPointText: string =
-  "No search context found: the scroll or point in time has expired or was deleted, or a " +
-  "primary has moved or restarted; start a new one";
+  "No search context found: the scroll or point in time has expired or was deleted, its token " +
+  "was changed, or a primary has moved or restarted; start a new one";
 
 const commandStart = "@";
 

@@ -7,7 +7,7 @@ import { RequestError } from "../../search/request-error.js";
 import { copyPointsCountMax, nodeNotesBytesMax, nodePointsCountMax } from "../limits.js";
 import { encodeReply, missingPointText, missingPointType } from "./commands.js";
 import type { PointCommand, PointName, Reply } from "./commands.js";
-import type { WatchOwner } from "../cluster/owners.js";
+import type { WatchOwner } from "../owner-watch.js";
 
 /** A state of a copy that later writes do not change. */
 export interface FrozenCopy {

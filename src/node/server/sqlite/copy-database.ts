@@ -39,7 +39,7 @@ import type { WalBudget, WalOwner } from "./wal-budget.js";
 import { ValueBounds } from "./value-bounds.js";
 import type { RequiredRange } from "../../search/matching/required-ranges.js";
 import { mayAcceptSlices, searchIdIn } from "../../search/queries/messages.js";
-import type { WatchOwner } from "../cluster/owners.js";
+import type { WatchOwner } from "../owner-watch.js";
 
 export interface StoreTimes {
   /** Includes the time that a search waits for a thread. */

@@ -35,7 +35,7 @@ import { pathsIn, SqliteStore } from "./store.js";
 import { type PoolOptions, ThreadPool } from "./thread-pool.js";
 import { WalBudget, type WalLimits } from "./wal-budget.js";
 import { ownSizing } from "../sizing.js";
-import type { WatchOwner } from "../cluster/owners.js";
+import type { WatchOwner } from "../owner-watch.js";
 
 export interface SqliteEngineOptions extends Partial<StoreTimes> {
   /** The rules are read again only if they are a new object. */

@@ -1,6 +1,6 @@
 /** Results of gRPC handlers, over a real connection to one master. integration/contract/grpc/ has more. */
 import { status } from "@grpc/grpc-js";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { Admission } from "../../../../src/master/api/admission.js";
 import { EventJournal } from "../../../../src/master/api/event-journal.js";
@@ -11,7 +11,8 @@ import { AllocationSetup } from "../../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../../support/api/grpc-harness.js";
 import { tokenAt } from "../../../support/security/access/token-at.js";
-import { indexCreate } from "../../../support/state/commands.js";
+import { indexCreate, tokenSet } from "../../../support/state/commands.js";
+import { hashOfSecret, newSecret } from "../../../../src/common/security/access/tokens.js";
 
 async function started(
   options: ConstructorParameters<typeof GrpcHarness>[0] = {},
@@ -48,6 +49,20 @@ describe("access tokens", () => {
     const revoked = await harness.ok("GetAccess", { token: secret });
     expect(revoked.roles).toEqual([]);
     expect(revoked.rejection).toContain("revoked");
+  });
+
+  it("are unknown only in a state that the leader has confirmed", async () => {
+    const harness = await started();
+    const { controlPlane } = harness;
+    const token = newSecret();
+    const read = vi.spyOn(controlPlane, "read");
+    read.mockRejectedValueOnce(new MasterError("no_leader", "there is no leader"));
+    expect(JSON.stringify(await harness.refused("GetAccess", { token }))).toContain("no leader");
+    read.mockImplementationOnce(() => {
+      controlPlane.accept(tokenSet("late", "", { hash: hashOfSecret(token) }));
+      return Promise.resolve(controlPlane.local());
+    });
+    expect(await harness.ok("GetAccess", { token })).toMatchObject({ roles: ["reader"] });
   });
 
   it("need a name and a known role", async () => {

@@ -8,7 +8,7 @@ import type { NewIndex } from "../../operations/indices.js";
 import { limitFor } from "../../operations/limited-state.js";
 import type { ChangeRequest, HttpDeps } from "../../rest/route.js";
 
-/** These decide where copies are, when they are deleted, and whether a full disk gets writes. */
+/** These decide where copies are, whether they can be deleted, and whether a full disk gets writes. */
 const operatorPrefixes = [
   ...[
     "routing.",
@@ -19,7 +19,7 @@ const operatorPrefixes = [
     "plugins.",
     "opendistro.",
   ],
-  ...["blocks.delete", "blocks.read_only_allow_delete"],
+  ...["blocks.delete", "blocks.read_only", "blocks.metadata"],
 ].map((name) => `index.${name}`);
 
 type Change = Pick<ChangeRequest, "context" | "body">;

@@ -144,12 +144,12 @@ async function respondHealth(
   const startedMs = clock.monotonicMs();
   // With a timeout of 0, the request still needs time to read the state.
   const readMs = waitMs === 0 ? callBudgetDefaultMs : Math.min(waitMs, callBudgetDefaultMs);
-  const read = async (mode: ReadMode, untilMs: number): Promise<ReadView> =>
-    viewFor(
-      request.context.caller,
-      await reader.read(mode, { deadlineMs: untilMs, signal }),
-      slicer,
-    );
+  // A wait compares the states of the control plane, which have all indices.
+  let whole = controlPlane.local();
+  const read = async (mode: ReadMode, untilMs: number): Promise<ReadView> => {
+    whole = await reader.read(mode, { deadlineMs: untilMs, signal });
+    return viewFor(request.context.caller, whole, slicer);
+  };
   let view = await read(readModeOf(query, deps), startedMs + readMs);
   let timedOut = false;
   const select = { expression: part("index") || "_all", query };
@@ -167,7 +167,7 @@ async function respondHealth(
       if (conditionsTest(conditions, scope)(view.state)) break;
       continue;
     }
-    const isOutdated = outdatedTest(select.expression, view.state);
+    const isOutdated = outdatedTest(select.expression, whole.state);
     const check: StateCheck<true> = (state, delta) =>
       (scope !== undefined && isOutdated(state, delta)) || isMet(state) || undefined;
     const isLate = deadlineMs <= clock.monotonicMs();
