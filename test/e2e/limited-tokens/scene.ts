@@ -70,7 +70,7 @@ export class Scene {
     await this.asAdmin("POST /_aliases", { actions });
   }
 
-  async createToken(name: string, role: LimitedRole, flags = allowedFlags): Promise<void> {
+  async createToken(name: string, role: LimitedRole, flags: string = allowedFlags): Promise<void> {
     const output = await this.admin(`token create ${name} --role ${role} ${flags}`.trim());
     this.secrets.set(name, /qm_\S+/.exec(output)?.[0] ?? "");
   }
