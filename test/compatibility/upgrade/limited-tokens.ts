@@ -38,7 +38,7 @@ export async function checkLimitedTokens({ oldProgram, onExit }: RollingOptions)
 async function requireRejection({ admin }: SecuritySetup): Promise<void> {
   const isRejected = async (): Promise<true> => {
     const run = await admin("token", "create", "early", "--role", "reader", "--index", "logs");
-    if (run.code !== 0 && /upgrade/i.test(run.stderr)) return true;
+    if (run.code !== 0 && /upgrade|release does not know/.test(run.stderr)) return true;
     throw new Error(`${run.stdout}${run.stderr}`);
   };
   await eventually("a limited token is rejected with a hint", isRejected, patienceMs);

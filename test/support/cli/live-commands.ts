@@ -99,6 +99,7 @@ export const liveCommands: readonly LiveCommand[] = [
     lineForJson: "token create ci2 --role reader",
   },
   { line: "token list", output: /^ci +reader/m },
+  { line: "token update ci --index logs", output: /^token ci may now use logs/ },
   { line: "token revoke ci", output: /^revoked token ci/, lineForJson: "token revoke ci2" },
   { line: "events", output: /index a created with 1 shard/ },
   {

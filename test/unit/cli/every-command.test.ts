@@ -136,6 +136,7 @@ const operands: Readonly<Record<string, string>> = {
   "backup verify": "{directory}/none",
   "backup restore": "{directory}/none {directory}/data",
   "token create": "ci --role reader",
+  "token update": "ci --index logs",
   "token revoke": "ci",
   import: "--from 127.0.0.1:{silent} --dry-run",
   "tls list": "--dir {directory}/none",

@@ -51,6 +51,20 @@ describe("access tokens", () => {
     expect(revoked.rejection).toContain("revoked");
   });
 
+  it("with indices have no role for a node that does not know limits", async () => {
+    const harness = await started();
+    const request = { token: { name: "web", role: "reader" }, indices: ["logs"] };
+    const { secret: token } = await harness.ok("CreateLimitedToken", request);
+    const forOldNode = await harness.ok("GetAccess", { token });
+    expect(forOldNode.roles).toEqual([]);
+    expect(forOldNode.rejection).toContain("upgrade the node");
+    await harness.ok("UpdateToken", { name: "web", indices: ["audit-*"] });
+    expect(await harness.ok("GetAccess", { token, knows_limits: true })).toMatchObject({
+      roles: [],
+      limits: { role: "reader", indices: ["audit-*"] },
+    });
+  });
+
   it("are unknown only in a state that the leader has confirmed", async () => {
     const harness = await started();
     const { controlPlane } = harness;

@@ -38,6 +38,7 @@ it.each([
     { index: "", query: {}, caller: plainCaller([role]), getFromMaster } as never,
     {
       view,
+      names: { has: () => true },
       router: { searchShard },
       budget: new MemoryBudget(),
       clock: new VirtualClock(),
