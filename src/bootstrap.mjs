@@ -202,11 +202,11 @@ function build(node) {
   );
   const compile = [...nodeFlags, at("src/tools/launcher/compile.mjs"), ...ofNode];
   runOrExit(node, compile, "the compilation of quidditch-node failed");
-  runOrExit(
-    node,
-    [at("src/master/dashboard/bundle.mjs"), join(made, "dashboard")],
-    "esbuild failed",
-  );
+  const pages = { dashboard: "src/master/dashboard", "search-page": "src/node/page" };
+  for (const [name, source] of Object.entries(pages)) {
+    const bundle = [at("src/common/page/bundle.mjs"), at(source), join(made, name)];
+    runOrExit(node, bundle, "esbuild failed");
+  }
   const library = [at("src/tools/launcher/library.mjs"), join(made, "library")];
   runOrExit(node, library, "the build of the library failed");
   mkdirSync(join(made, "proto"));

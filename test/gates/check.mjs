@@ -25,9 +25,13 @@ const gates = [
     command: [bin("depcruise"), "--config", ".dependency-cruiser.cjs", ...code()],
   },
   { name: "unused", command: [bin("knip"), "--no-progress"] },
-  ...Object.entries({ src: "src/master", test: "test/e2e" }).map(([name, folder]) => ({
-    name: `types-page-${name}`,
-    command: [process.execPath, compiler, "-p", `${folder}/dashboard/tsconfig.json`, "--noEmit"],
+  ...Object.entries({
+    dashboard: "src/master/dashboard",
+    search: "src/node/page",
+    "page-tests": "test/e2e/dashboard",
+  }).map(([name, folder]) => ({
+    name: `types-${name}`,
+    command: [process.execPath, compiler, "-p", `${folder}/tsconfig.json`, "--noEmit"],
   })),
   {
     name: "types-pure",

@@ -8,7 +8,7 @@ import { LatencySection } from "./cluster/latency.js";
 import { MastersSection } from "./cluster/masters.js";
 import { SettingsPage } from "./cluster/settings.js";
 import { TimelinePage } from "./cluster/timeline.js";
-import { timeZoneText } from "./format.js";
+import { timeZoneText } from "../../common/page/time-zone.js";
 import { IndicesPage } from "./indices/index-list.js";
 import { IndexPage } from "./indices/index-page.js";
 import { RecoveriesSection } from "./indices/recoveries.js";
@@ -20,7 +20,7 @@ import { NodePage } from "./nodes/node-page.js";
 import { HealthSection, showInTab } from "./overview/health.js";
 import { OverviewPage } from "./overview/overview-page.js";
 import { IsOld } from "./parts/section.js";
-import { SignIn } from "./sign-in.js";
+import { SignIn } from "../../common/page/sign-in.js";
 import { StreamsPage } from "./streams/stream-list.js";
 import { nameOf, oldDataText, TopBar } from "./top-bar.js";
 
@@ -40,7 +40,12 @@ export function App(): JSX.Element {
     };
     return (
       <main>
-        <SignIn refusal={failure} onToken={retry} />
+        <SignIn
+          title="This master requires a login"
+          action="Open the dashboard"
+          refusal={failure}
+          onToken={retry}
+        />
       </main>
     );
   }

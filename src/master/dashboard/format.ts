@@ -50,10 +50,3 @@ export function sentences(texts: readonly string[]): string {
     .map((text) => `${readable(text).replace(/\.$/, "")}.`)
     .join(" ");
 }
-
-/** The current offset of the browser's time zone, such as `UTC+05:30`. */
-export function timeZoneText(): string {
-  const eastMinutes = -new Date().getTimezoneOffset();
-  const offset = new Date(Math.abs(eastMinutes) * 60_000).toISOString().slice(11, 16);
-  return eastMinutes === 0 ? "UTC" : `UTC${eastMinutes > 0 ? "+" : "−"}${offset}`;
-}

@@ -6,6 +6,7 @@
 import { useEffect, useState } from "preact/hooks";
 
 import type { Overview } from "../api/dashboard/responses.js";
+import { accessHeaders, Refusal, refusalOf } from "../../common/page/access.js";
 
 const retryMs = 1_000;
 const listIntervalMs = 3_000;
@@ -122,54 +123,15 @@ function untilVisible(signal: AbortSignal): Promise<void> {
   });
 }
 
-const tokenKey = "quidditch-token";
-
-export class Refusal extends Error {
-  readonly status: number;
-
-  constructor(status: number, reason: string) {
-    super(reason);
-    this.status = status;
-  }
-}
-
 /** @throws Refusal for an error status, or the error of `fetch` if there is no response. */
 async function fetchJson<T>(path: string, signal: AbortSignal): Promise<T> {
-  const token = sessionStorage.getItem(tokenKey);
-  // With `X-Requested-With`, a 401 opens no dialog for a password.
-  const headers = {
-    "x-requested-with": "fetch",
-    ...(token !== null && { authorization: `Bearer ${token}` }),
-  };
   const response = await fetch(`_dashboard/${path}`, {
-    headers,
+    headers: accessHeaders(),
     signal: AbortSignal.any([signal, AbortSignal.timeout(responseMsMax)]),
     cache: "no-store",
   });
-  if (!response.ok) throw new Refusal(response.status, await reasonOf(response));
+  if (!response.ok) throw await refusalOf(response);
   return (await response.json()) as T;
-}
-
-export function keepToken(token: string): void {
-  sessionStorage.setItem(tokenKey, token);
-}
-
-/** If this is true and the login form is shown anyway, the master has rejected the token. */
-export function hasToken(): boolean {
-  return sessionStorage.getItem(tokenKey) !== null;
-}
-
-async function reasonOf(response: Response): Promise<string> {
-  const fallback = `the master answered with status ${String(response.status)}`;
-  try {
-    const body = (await response.json()) as { readonly error?: unknown };
-    const { error } = body;
-    if (typeof error === "string") return error;
-    const reason = (error as { readonly reason?: unknown } | undefined)?.reason;
-    return typeof reason === "string" ? reason : fallback;
-  } catch {
-    return fallback;
-  }
 }
 
 /**

@@ -5,6 +5,7 @@
 import { demoIndex, type DemoPlan, demoShards, documentPortsOf } from "./plan.js";
 import { exampleSearch } from "./document-client.js";
 import { flagsOf, type HolderFiles } from "./children.js";
+import { logIndex } from "./log-lines.js";
 
 export interface CopyView {
   readonly role: "primary" | "replica";
@@ -173,6 +174,7 @@ export function exampleCommands(
   const nodeUrls = documentPortsOf(plan).map((port) => `${origin}:${port}`);
   const endpoint = `--endpoint ${host}:${first.grpcPort}${flags}`;
   return [
+    ...nodeUrls.slice(0, 1).map((url) => `The search page is at ${url}/_ui/#index=${logIndex}`),
     `The dashboard is at ${http}/; Ctrl-C stops everything. Or try:`,
     ...documentCommands(curl, nodeUrls),
     `  dist/quidditch-admin status ${endpoint}`,

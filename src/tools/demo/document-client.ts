@@ -7,6 +7,7 @@ import { text } from "node:stream/consumers";
 
 import type { HolderFiles } from "./children.js";
 import { demoIndex, httpDeadlineMs } from "./plan.js";
+import { logIndex, logLines, logLinesCount } from "./log-lines.js";
 
 const books = [
   { title: "Treasure Island", author: "Robert Louis Stevenson", year: 1883 },
@@ -46,18 +47,31 @@ export class DocumentClient {
   }
 
   /** Returns the lines that describe the result. */
-  async storeAndFind(): Promise<readonly string[]> {
-    const lines = books.flatMap((book, at) => [{ index: { _id: String(at + 1) } }, book]);
-    const body = lines.map((line) => `${JSON.stringify(line)}\n`).join("");
-    const stored = await this.#send("POST", `/${demoIndex}/_bulk`, body);
-    if ((JSON.parse(stored) as { readonly errors: boolean }).errors) throw new Error(stored);
+  async storeAndFind(replicasCount: number): Promise<readonly string[]> {
+    const settings = JSON.stringify({ settings: { number_of_replicas: replicasCount } });
+    await this.#send("PUT", `/${logIndex}?wait_for_active_shards=all`, settings).catch(
+      (error: unknown) => {
+        if (!String(error).includes("resource_already_exists_exception")) throw error;
+      },
+    );
+    await this.#store(demoIndex, books);
+    await this.#store(logIndex, logLines(Date.now()));
     const path = `/${demoIndex}/_search?allow_partial_search_results=false`;
     const found = await this.#send("POST", path, JSON.stringify(exampleSearch));
     const titles = (JSON.parse(found) as Hits).hits.hits.map((hit) => String(hit._source.title));
     return [
       `stored ${books.length} books in the index ${demoIndex}`,
       `a search for "${word}" finds: ${titles.sort().join(", ")}`,
+      `stored ${logLinesCount} log lines with an incident in the index ${logIndex}`,
     ];
+  }
+
+  /** A later run replaces the documents. */
+  async #store(index: string, documents: readonly object[]): Promise<void> {
+    const lines = documents.flatMap((one, at) => [{ index: { _id: String(at + 1) } }, one]);
+    const body = lines.map((line) => `${JSON.stringify(line)}\n`).join("");
+    const stored = await this.#send("POST", `/${index}/_bulk?filter_path=items.*.error`, body);
+    if (stored !== "{}") throw new Error(stored.slice(0, 1000));
   }
 
   async #send(method: string, path: string, body: string): Promise<string> {

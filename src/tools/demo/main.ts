@@ -198,7 +198,8 @@ class Demo {
 
   #storeDocuments(): Promise<boolean> {
     return this.#attempt("the documents are not stored yet", async () => {
-      for (const line of (await this.#documents?.storeAndFind()) ?? []) this.#terminal.say(line);
+      for (const line of (await this.#documents?.storeAndFind(this.#replicas)) ?? [])
+        this.#terminal.say(line);
     });
   }
 

@@ -11,6 +11,7 @@ import { benchSnapshots } from "./snapshots.js";
 import { benchLoads } from "./week/loads.js";
 import { benchWeek } from "./week/week.js";
 import { benchTokens } from "./tokens.js";
+import { benchSearchPage } from "./week/search-page.js";
 
 const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
   week: benchWeek,
@@ -22,6 +23,7 @@ const parts: Readonly<Record<string, (run: Run) => Promise<Part>>> = {
   snapshots: benchSnapshots,
   pauses: benchPauses,
   tokens: benchTokens,
+  page: benchSearchPage,
 };
 
 /** `--only` has names of parts, and `quidditch` for a run without OpenSearch, separated by commas. */

@@ -16,7 +16,7 @@ export interface WatchedPage {
   readonly page: Page;
   /** Console errors and warnings, and uncaught exceptions. */
   readonly complaints: string[];
-  /** Requests to anywhere but the master that the page is from. */
+  /** Requests to anywhere but the server that the page is from. */
   readonly strayRequests: string[];
 }
 
@@ -43,12 +43,20 @@ export async function untilLoaded(page: Page): Promise<void> {
 }
 
 /** Opens the dashboard of one master. */
-export async function openDashboard(
+export function openDashboard(
   browser: Browser,
   httpPort: number,
   options: Parameters<Browser["newPage"]>[0] = {},
 ): Promise<WatchedPage> {
-  const origin = `http://127.0.0.1:${String(httpPort)}/`;
+  return openPage(browser, `http://127.0.0.1:${String(httpPort)}/`, options);
+}
+
+export async function openPage(
+  browser: Browser,
+  url: string,
+  options: Parameters<Browser["newPage"]>[0] = {},
+): Promise<WatchedPage> {
+  const origin = `${new URL(url).origin}/`;
   const page = await browser.newPage(options);
   const complaints: string[] = [];
   const strayRequests: string[] = [];
@@ -59,6 +67,6 @@ export async function openDashboard(
   page.on("request", (request) => {
     if (!request.url().startsWith(origin)) strayRequests.push(request.url());
   });
-  await page.goto(origin);
+  await page.goto(url);
   return { page, complaints, strayRequests };
 }

@@ -2,8 +2,8 @@
 import axe from "axe-core";
 import type { Page } from "playwright-core";
 
-/** Returns the serious and critical findings of axe-core. */
-export async function accessibilityProblems(page: Page): Promise<string[]> {
+/** Returns the findings of axe-core, by default only the serious and critical ones. */
+export async function accessibilityProblems(page: Page, which?: "all"): Promise<string[]> {
   // A script element would violate the Content-Security-Policy.
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
   const violations = await page.evaluate(async () => {
@@ -11,7 +11,7 @@ export async function accessibilityProblems(page: Page): Promise<string[]> {
     return (await loaded.run({ resultTypes: ["violations"], preload: false })).violations;
   });
   return violations
-    .filter(({ impact }) => impact === "serious" || impact === "critical")
+    .filter(({ impact }) => which === "all" || impact === "serious" || impact === "critical")
     .flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
 }
 

@@ -1,6 +1,6 @@
 /**
- * Creates the pictures of the README and of docs/dashboard.md with Chromium. They show a cluster of
- * real processes that has lost a zone.
+ * Creates the pictures of the manual with Chromium. Those of the dashboard show a cluster of real
+ * processes that has lost a zone.
  *
  *     npx node --import ./test/support/ts-imports.mjs test/e2e/dashboard/pictures.ts docs/pictures
  */
@@ -11,6 +11,7 @@ import { openDashboard, startBrowser } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
 import { visit } from "./navigation.js";
 import { fillShop, loseZone } from "./shop-cluster.js";
+import { saveSearchPicture } from "./search/picture.js";
 
 const pictures = {
   "dashboard.png": "#/",
@@ -26,6 +27,7 @@ await mkdir(folder, { recursive: true });
 const scene = await DashboardScene.start();
 const browser = await startBrowser();
 try {
+  await saveSearchPicture(browser, join(folder, "search-page.png"));
   await fillShop(scene);
   await loseZone(scene);
   const options = { viewport: { width: 1400, height: 760 }, colorScheme: "light" } as const;

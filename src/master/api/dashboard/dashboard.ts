@@ -25,16 +25,17 @@ import {
 import { historyPage, indexPage, movePage, shardGrid, unassignedGroups } from "./lists.js";
 import { nodeDetails } from "./node-details.js";
 import { OverviewFeed } from "./overview.js";
-import { PageFiles } from "./page-files.js";
+import { PageFiles } from "../../../common/rest/page-files.js";
 import { type ListSelection, pageOf, type Rows } from "./paging.js";
 import { type DataNodeRow, timelineKinds, type UnassignedGroup } from "./responses.js";
 import { streamPage } from "./streams.js";
 import { timelinePage } from "./timeline.js";
 import { type CopiesByNode, countCopies, zoneMap } from "./zone-map.js";
+import { searchPageOf } from "./search-page.js";
 
 export class Dashboard {
   readonly deps: HttpDeps;
-  readonly files: PageFiles = new PageFiles();
+  readonly files: PageFiles = new PageFiles("dashboard");
   readonly overview: OverviewFeed;
   readonly responses: Cache<string>;
   readonly #stats: DashboardStats;
@@ -97,7 +98,11 @@ export class Dashboard {
       this.#stats.shardStats(),
       this.overview.findingsAbout("index", name),
     ]);
-    return { ...indexDetails(this.#index(name), known), findings };
+    return {
+      ...indexDetails(this.#index(name), known),
+      findings,
+      searchPage: searchPageOf(this.#state),
+    };
   }
 
   async streams(query: Query): Promise<object> {
@@ -109,7 +114,7 @@ export class Dashboard {
       ...row,
       plans: plans.filter(({ indexName }) => leadingNames.includes(indexName)),
     }));
-    return { ...page, rows, problem };
+    return { ...page, rows, problem, searchPage: searchPageOf(this.#state) };
   }
 
   lifecycle({ index: name = "" }: Query): Promise<object> {

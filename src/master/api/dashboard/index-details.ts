@@ -19,7 +19,7 @@ import type { Explanation, FieldRow, IndexDetails, NamedValue, WaitingCopy } fro
 export function indexDetails(
   index: IndexRecord,
   known: KnownStats,
-): Omit<IndexDetails, "nowMs" | "findings"> {
+): Omit<IndexDetails, "nowMs" | "findings" | "searchPage"> {
   const { stream, lifecycle } = index;
   const aliases = sortedStrings(Object.keys(index.aliases)).filter((name) => name !== stream?.name);
   const settings = sortedBy(settingsOf(index), ([name]) => name);

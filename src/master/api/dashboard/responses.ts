@@ -349,6 +349,8 @@ export interface NodeDetails extends Page<NodeCopy>, Pick<Overview, "findings"> 
 }
 
 export interface IndexDetails extends IndexRow, Pick<Overview, "findings"> {
+  /** URL of the search page of a data node, or an empty text. */
+  readonly searchPage: string;
   readonly nowMs: number;
   readonly createdAtMs: number;
   readonly replicasCount: number;
@@ -473,4 +475,6 @@ export interface StreamRow extends Pick<IndexRow, "name" | "health" | "docsCount
   readonly plans: readonly IndexPlan[];
 }
 
-export type StreamList = Page<StreamRow> & Pick<IndexPlans, "problem">;
+export type StreamList = Page<StreamRow> &
+  Pick<IndexPlans, "problem"> &
+  Pick<IndexDetails, "searchPage">;

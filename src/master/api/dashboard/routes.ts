@@ -11,7 +11,7 @@ import { queryOf, type Query } from "../../../common/rest/parameters.js";
 import { addRoutes, signalOf, type HttpDeps, type Route } from "../rest/route.js";
 import { Dashboard } from "./dashboard.js";
 import { onClusterTime } from "./overview.js";
-import { pageName, protectiveHeaders } from "./page-files.js";
+import { pageName, protectiveHeaders } from "../../../common/rest/page-files.js";
 
 /** Query parameters of the lists. Each list ignores those that it does not need. */
 const listParameters: readonly string[] = [

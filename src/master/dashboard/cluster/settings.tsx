@@ -9,8 +9,9 @@ import { counted, readable } from "../format.js";
 import { Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable } from "../parts/table.js";
-import { Command, IndexLink, Status, When } from "../parts/widgets.js";
+import { IndexLink, Status, When } from "../parts/widgets.js";
 import { SnapshotsSection } from "./snapshots.js";
+import { Command } from "../../../common/page/command.js";
 
 const settingColumns: readonly Column<SettingRow>[] = [
   { head: "Setting", cell: ({ name }) => name },

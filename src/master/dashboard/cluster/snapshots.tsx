@@ -6,7 +6,8 @@ import { durationText } from "../../../common/base/text.js";
 import { counted } from "../format.js";
 import { Section } from "../parts/section.js";
 import { type Column, Table } from "../parts/table.js";
-import { Command, When } from "../parts/widgets.js";
+import { When } from "../parts/widgets.js";
+import { Command } from "../../../common/page/command.js";
 
 const columns: readonly Column<RestorePoint>[] = [
   { head: "Repository", cell: ({ repository }) => repository },

@@ -18,7 +18,7 @@ import { Findings } from "../overview/health.js";
 import { Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable, ValueTable } from "../parts/table.js";
-import { Actions, Facts, ShardLink, Status, When } from "../parts/widgets.js";
+import { Actions, Facts, SearchLink, ShardLink, Status, When } from "../parts/widgets.js";
 import { LifecycleSection } from "../streams/plans.js";
 import { Copies } from "./copy.js";
 import { activeCopiesText, IndexHealth } from "./index-list.js";
@@ -80,7 +80,13 @@ function IndexFacts({ index }: Props): JSX.Element {
         ["Usable copies", activeCopiesText(index)],
         ["Shards", number(index.shardsCount)],
         ["Replicas of each", number(index.replicasCount)],
-        ["Documents", number(index.docsCount)],
+        [
+          "Documents",
+          <>
+            {number(index.docsCount)}{" "}
+            {index.isOpen && <SearchLink page={index.searchPage} name={index.name} />}
+          </>,
+        ],
         ["Size of the primaries", bytes(index.primaryBytes)],
         ["Size with replicas", bytes(index.totalBytes)],
         ["Created", <When atMs={index.createdAtMs} nowMs={index.nowMs} />],

@@ -8,8 +8,9 @@ import { counted, readable, sentences } from "../format.js";
 import { useList } from "../live.js";
 import { Section } from "../parts/section.js";
 import { type Column, Table } from "../parts/table.js";
-import { Command, IndexLink, NodeLink, When } from "../parts/widgets.js";
+import { IndexLink, NodeLink, When } from "../parts/widgets.js";
 import { Copies } from "./copy.js";
+import { Command } from "../../../common/page/command.js";
 
 /** In a large cluster, an explanation takes tens of milliseconds on the leader. */
 const intervalMs = 10_000;

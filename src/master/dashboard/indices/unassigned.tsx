@@ -7,7 +7,8 @@ import { counted, number, readable } from "../format.js";
 import { useList } from "../live.js";
 import { Section } from "../parts/section.js";
 import { type Column, Table } from "../parts/table.js";
-import { Command, ShardLink, When } from "../parts/widgets.js";
+import { ShardLink, When } from "../parts/widgets.js";
+import { Command } from "../../../common/page/command.js";
 
 interface Props {
   readonly group: UnassignedGroup;

@@ -5,7 +5,8 @@ import type { Health, Overview } from "../../api/dashboard/responses.js";
 import { capitalized, durationText } from "../../../common/base/text.js";
 import { hasSubjectUse } from "../../../common/base/finding-kinds/subjects.js";
 import { copies, counted, number, sentences } from "../format.js";
-import { Command, NodeLink, Status } from "../parts/widgets.js";
+import { NodeLink, Status } from "../parts/widgets.js";
+import { Command } from "../../../common/page/command.js";
 
 type Finding = Overview["findings"][number];
 

@@ -8,9 +8,10 @@ import { restorableText } from "../cluster/snapshots.js";
 import { counted, number } from "../format.js";
 import { RecoveriesSection } from "../indices/recoveries.js";
 import { Section } from "../parts/section.js";
-import { Command, Facts, When } from "../parts/widgets.js";
+import { Facts, When } from "../parts/widgets.js";
 import { HealthSection } from "./health.js";
 import { MapSection } from "./zone-map.js";
+import { Command } from "../../../common/page/command.js";
 
 const recoveriesShownCount = 5;
 

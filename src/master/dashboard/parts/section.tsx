@@ -3,7 +3,7 @@ import { type ComponentChildren, type Context, createContext, type JSX } from "p
 import { useContext } from "preact/hooks";
 
 import type { Live } from "../live.js";
-import { Command } from "./widgets.js";
+import { Command } from "../../../common/page/command.js";
 
 /** True while the master cannot know the current state of the cluster, or does not respond. */
 export const IsOld: Context<boolean> = createContext(false);

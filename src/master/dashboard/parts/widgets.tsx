@@ -1,11 +1,11 @@
 /** Small components that most pages of the dashboard use. */
 import type { ComponentChildren, JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
 
 import type { Health } from "../../api/dashboard/responses.js";
 import { durationText } from "../../../common/base/text.js";
-import { linkTo } from "../address.js";
+import { linkTo, withQuery } from "../address.js";
 import { percent, timeText } from "../format.js";
+import { Command } from "../../../common/page/command.js";
 
 const marks: Readonly<Record<Health, string>> = { green: "✓", yellow: "▲", red: "✕", unknown: "?" };
 
@@ -14,33 +14,6 @@ export function Status(props: { readonly health: Health; readonly text: string }
   return (
     <span class={`status ${health}`}>
       <span aria-hidden="true">{marks[health]}</span> {text}
-    </span>
-  );
-}
-
-/** A command of `quidditch-admin`, with a button that copies it. */
-export function Command({ line }: { readonly line: string }): JSX.Element {
-  const code = useRef<HTMLElement>(null);
-  const [isCopied, setCopied] = useState(false);
-  const whole = `quidditch-admin ${line}`;
-  const copy = (): void => {
-    if (code.current !== null) getSelection()?.selectAllChildren(code.current);
-    // Browsers only allow access to the clipboard for pages over TLS or from this host.
-    if (!isSecureContext) return;
-    navigator.clipboard.writeText(whole).then(
-      () => {
-        setCopied(true);
-        setTimeout(setCopied, 1_500, false);
-      },
-      () => undefined,
-    );
-  };
-  return (
-    <span class="command">
-      <code ref={code}>{whole}</code>
-      <button type="button" onClick={copy} aria-label={`Copy: ${whole}`}>
-        {isCopied ? "Copied" : "Copy"}
-      </button>
     </span>
   );
 }
@@ -127,5 +100,20 @@ export function Actions(props: {
         </div>
       ))}
     </dl>
+  );
+}
+
+/** Links to the search page of a data node, if the cluster has one. */
+export function SearchLink(props: {
+  readonly page: string;
+  readonly name: string;
+}): JSX.Element | false {
+  const { page, name } = props;
+  return (
+    page !== "" && (
+      <a href={withQuery(`${page}#`, { index: name })} aria-label={`Search ${name}`}>
+        Search
+      </a>
+    )
   );
 }

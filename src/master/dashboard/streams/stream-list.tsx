@@ -8,8 +8,9 @@ import { linkTo } from "../address.js";
 import { bytes, counted, number, timeText } from "../format.js";
 import { Find, Pager, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
-import { Actions, Command, Status, When } from "../parts/widgets.js";
+import { Actions, SearchLink, Status, When } from "../parts/widgets.js";
 import { NextSteps, PlanProblem } from "./plans.js";
+import { Command } from "../../../common/page/command.js";
 
 /** Number of colours for states in streams.css. */
 const shadesCount = 4;
@@ -33,7 +34,12 @@ export function StreamsPage(): JSX.Element {
         <>
           <PlanProblem problem={page.problem} />
           {page.rows.map((stream) => (
-            <Stream key={stream.name} stream={stream} nowMs={page.nowMs} />
+            <Stream
+              key={stream.name}
+              stream={stream}
+              nowMs={page.nowMs}
+              searchPage={page.searchPage}
+            />
           ))}
           <Pager of="Data streams" page={page} onTurn={live.turnTo} />
         </>
@@ -52,7 +58,11 @@ function NoStreams({ isFiltered }: { readonly isFiltered: boolean }): JSX.Elemen
   );
 }
 
-function Stream({ stream, nowMs }: Props): JSX.Element {
+function Stream({
+  stream,
+  nowMs,
+  searchPage,
+}: Props & Pick<StreamList, "searchPage">): JSX.Element {
   const { name, health, policy, indicesCount, docsCount, totalBytes, plans } = stream;
   const facts = [
     counted(indicesCount, "index", "indices"),
@@ -65,6 +75,7 @@ function Stream({ stream, nowMs }: Props): JSX.Element {
         <h3>{name}</h3>
         <Status health={health} text={health} />
         <span class="quiet">{facts.join(", ")}</span>
+        <SearchLink page={searchPage} name={name} />
         <Command line={commandFor("stream show", name)} />
       </header>
       <Bars stream={stream} nowMs={nowMs} />

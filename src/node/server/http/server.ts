@@ -21,6 +21,7 @@ import { forward } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { closeIfUnread } from "./response-end.js";
 import { addTaskRoutes } from "./task-handlers.js";
+import { addSearchPage } from "./search-page.js";
 
 export interface HttpOptions {
   readonly host: string;
@@ -60,6 +61,7 @@ export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Pro
     done();
   });
   addProbes(app, deps);
+  addSearchPage(app);
   addDocumentRoutes(app, deps);
   addTaskRoutes(app, deps);
   app.all("/*", (request, reply) => forward(request, reply, deps));

@@ -2,10 +2,13 @@
 import type { JSX } from "preact";
 import { useId, useState } from "preact/hooks";
 
-import { hasToken, keepToken, type Refusal } from "./live.js";
-import { Command } from "./parts/widgets.js";
+import { hasToken, keepToken, type Refusal } from "./access.js";
+import { Command } from "./command.js";
 
 export function SignIn(props: {
+  readonly title: string;
+  /** Label of the button. */
+  readonly action: string;
   readonly refusal: Refusal;
   readonly onToken: () => void;
 }): JSX.Element {
@@ -13,7 +16,7 @@ export function SignIn(props: {
   const id = useId();
   return (
     <section aria-labelledby={`${id}-title`} class="sign-in">
-      <h2 id={`${id}-title`}>This master requires a login</h2>
+      <h2 id={`${id}-title`}>{props.title}</h2>
       <p role={hasToken() ? "alert" : undefined}>{props.refusal.message}</p>
       <div class="fields">
         <label for={id}>Access token</label>
@@ -30,7 +33,7 @@ export function SignIn(props: {
           }}
         />
         <button type="button" disabled={token === ""} onClick={submit}>
-          Open the dashboard
+          {props.action}
         </button>
       </div>
       <p class="quiet">

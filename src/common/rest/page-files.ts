@@ -1,11 +1,11 @@
-/** The static files of the dashboard, and the headers that protect it in a browser. */
+/** The static files of a web page, and the headers that protect it in a browser. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { FastifyReply, FastifyRequest } from "fastify";
 
-/** Folder with the built files of the page, whether this module runs from src/ or from dist/. */
-const folder = fileURLToPath(new URL("../../../../dist/dashboard/", import.meta.url));
+/** The folder of the build, whether this module runs from src/ or from dist/. */
+const built = fileURLToPath(new URL("../../../dist/", import.meta.url));
 
 export const pageName = "index.html";
 
@@ -39,11 +39,16 @@ export const protectiveHeaders: Readonly<Record<string, string>> = {
  * all names except `pageName`.
  */
 export class PageFiles {
+  readonly #folder: string;
   #files: Promise<ReadonlyMap<string, Buffer>> | undefined;
+
+  constructor(page: "dashboard" | "search-page") {
+    this.#folder = join(built, page);
+  }
 
   async send(name: string, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const { "accept-encoding": acceptEncoding = "" } = request.headers;
-    this.#files ??= readAll().catch((thrown: unknown) => {
+    this.#files ??= readAll(this.#folder).catch((thrown: unknown) => {
       this.#files = undefined;
       throw thrown;
     });
@@ -51,7 +56,7 @@ export class PageFiles {
     const plain = files.get(name);
     const type = types[name.split(".").at(-1) ?? ""];
     if (plain === undefined || type === undefined) {
-      const error = `the dashboard has no file [${name}]: load the page again`;
+      const error = `this page has no file [${name}]: load the page again`;
       return reply.code(404).send({ error, status: 404 });
     }
     const isPage = name === pageName;
@@ -80,7 +85,7 @@ const encodingsByPreference = [
   ["gzip", ".gz"],
 ] as const;
 
-async function readAll(): Promise<ReadonlyMap<string, Buffer>> {
+async function readAll(folder: string): Promise<ReadonlyMap<string, Buffer>> {
   const names = await readdir(folder);
   const files = names.map(async (name) => [name, await readFile(join(folder, name))] as const);
   return new Map(await Promise.all(files));

@@ -1,22 +1,20 @@
 /**
- * Bundles the dashboard into static files that the masters serve. Their names contain a hash of the
- * content, so browsers can cache them. Each file is also stored compressed, so the server need not
- * compress it.
+ * Bundles a web page into static files. Their names contain a hash of the content, so browsers can
+ * cache them. Each file is also stored compressed, so the server need not compress it.
  *
- * Usage: node src/master/dashboard/bundle.mjs FOLDER
+ * Usage: node src/common/page/bundle.mjs SOURCE TARGET
  */
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, dirname, extname, join } from "node:path";
+import { basename, extname, join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
+import { URL } from "node:url";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
 
 import { build } from "esbuild";
 
-const source = dirname(fileURLToPath(import.meta.url));
-const [target] = process.argv.slice(2);
-if (target === undefined) throw new Error("usage: node src/master/dashboard/bundle.mjs FOLDER");
+const [source, target] = process.argv.slice(2);
+if (target === undefined) throw new Error("usage: node src/common/page/bundle.mjs SOURCE TARGET");
 
 const { outputFiles } = await build({
   entryPoints: ["main.tsx", "style.css"].map((name) => join(source, name)),
@@ -24,7 +22,7 @@ const { outputFiles } = await build({
   bundle: true,
   write: false,
   minify: true,
-  format: "esm",
+  format: "iife",
   target: "es2022",
   legalComments: "none",
   tsconfig: join(source, "tsconfig.json"),
@@ -33,7 +31,7 @@ const { outputFiles } = await build({
 rmSync(target, { recursive: true, force: true });
 mkdirSync(target, { recursive: true });
 let page = readFileSync(join(source, "index.html"), "utf8");
-const icon = readFileSync(join(source, "icon.svg"), "utf8");
+const icon = readFileSync(new URL("icon.svg", import.meta.url), "utf8");
 /** Colour of the icon for each cluster health, where "" is the default icon. */
 const icons = Object.entries({
   "": "#0b5cad",
@@ -46,6 +44,7 @@ const iconFiles = icons.map(([name, colour]) => ({
   contents: Buffer.from(icon.replace("#0b5cad", colour)),
 }));
 for (const { path, contents } of [...outputFiles, ...iconFiles]) {
+  if (!page.includes(`@${basename(path)}@`)) continue;
   const hash = createHash("sha256").update(contents).digest("hex").slice(0, 10);
   const extension = extname(path);
   const name = `${basename(path, extension)}-${hash}${extension}`;
