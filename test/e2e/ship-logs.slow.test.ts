@@ -39,7 +39,9 @@ it(
     const [sent = expect.fail(), checked = expect.fail()] = outputPatternsOf("docs/ship-logs.md");
 
     await runBlock("docs/ship-logs.md", "stream create", repository);
-    expect((await runBlock("docs/ship-logs.md", "token create", node)).stdout).toContain("qm_");
+    expect((await runBlock("docs/ship-logs.md", "token create", replacing({}))).stdout).toContain(
+      "qm_",
+    );
     expect((await runBlock("docs/ship-logs.md", "_bulk", node)).stdout).toMatch(sent);
     const showsResult = async (): Promise<true> => {
       const { stdout } = await runBlock("docs/ship-logs.md", "_search", node);

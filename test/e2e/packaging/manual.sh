@@ -122,7 +122,7 @@ rejects_plain_text() {
 }
 
 ship_logs() {
-  local name servers
+  local name servers secret
   for name in "${masters[@]}"; do
     check "$name gets another user ID and the shared folder" quietly adds_folder "$name"
     check "the cluster is green" within 60 green master-1 3
@@ -130,12 +130,13 @@ ship_logs() {
   terminal_of master-1
   check "the stream gets a policy and snapshots" quietly \
     "$node" test/support/run-block.mjs docs/ship-logs.md "stream create" -- "${terminal[@]}"
-  cp -r "$work/quidditch-tls/writer" "$(root_of "$shipper")/etc/quidditch-writer"
+  secret=$("$node" test/support/run-block.mjs docs/ship-logs.md "token create" -- "${terminal[@]}")
+  cp "$work/quidditch-tls/ca.crt" "$(root_of "$shipper")/etc/quidditch-ca.crt"
   servers=$(sed -n '/^```rsyslog/,/^```$/ { /^```/! p }' docs/ship-logs.md)
   terminal_of "$shipper"
   check "rsyslog restarts" quietly \
     "$node" test/support/run-block.mjs docs/ship-logs.md "systemctl restart rsyslog" \
-    "\"localhost:9200\"=${servers#server=}" -- "${terminal[@]}"
+    "\"localhost:9200\"=${servers#server=}" -- "${terminal[@]}" "SECRET=$secret"
   on "$shipper" logger payment received
   check "its line arrives" within 60 has_count 'logs/_count?q=message:payment' 1
 }

@@ -105,9 +105,11 @@ it("docs/dashboard.md mentions only valid quidditch-admin commands", () => {
   for (const line of lines) expect(() => parseAdminArguments(line.split(" "))).not.toThrow();
 });
 
-it("docs/pictures contains exactly the pictures that docs/dashboard.md shows", () => {
+it("docs/pictures contains exactly the pictures that the pages of both web interfaces show", () => {
   const docs = new URL("../../../../docs/", import.meta.url);
-  const text = readFileSync(new URL("dashboard.md", docs), "utf8");
+  const text = ["dashboard.md", "search-page.md"]
+    .map((name) => readFileSync(new URL(name, docs), "utf8"))
+    .join();
   const shown = [...text.matchAll(/\(pictures\/([^)]+)\)/g)].map(([, name = ""]) => name);
   expect(readdirSync(new URL("pictures", docs)).sort()).toEqual(shown.sort());
 });

@@ -17,14 +17,15 @@ const plan: DemoPlan = {
 };
 
 describe("the demo's list of example commands", () => {
-  it("starts with the dashboard's URL, so that the URL is visible on a short terminal", () => {
-    expect(exampleCommands(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9400/");
+  it("starts with the URLs of both pages, so that they are visible on a short terminal", () => {
+    expect(exampleCommands(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9200/_ui/");
+    expect(exampleCommands(plan, "127.0.0.1")[1]).toContain("http://127.0.0.1:9400/");
   });
 
   it("includes a document search only if the data nodes have an HTTP port", () => {
-    expect(exampleCommands(plan, "127.0.0.1")[1]).toContain("http://127.0.0.1:9200/demo/_search");
+    expect(exampleCommands(plan, "127.0.0.1")[2]).toContain("http://127.0.0.1:9200/demo/_search");
     const older = { ...plan, nodes: [{ id: "n1", grpcPort: 9303 }] };
-    expect(exampleCommands(older, "127.0.0.1").join()).not.toMatch(/_search|documents/);
+    expect(exampleCommands(older, "127.0.0.1").join()).not.toMatch(/_search|_ui|documents/);
   });
 
   it("has no line longer than 80 columns", () => {
