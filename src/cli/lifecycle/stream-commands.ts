@@ -71,7 +71,10 @@ export const streamCommands: readonly Command[] = [
     operands: ["STREAM"],
     flags: ["yes"],
     summary: "Delete a data stream with all its indices",
-    details: ["Its template and its policy stay, so the next write creates the stream again."],
+    details: [
+      "In a terminal, the command asks for confirmation.",
+      "The template and the policy of the stream stay, so the next write creates the stream again.",
+    ],
     read: singleName,
     run: async (name, context) => (await import("./streams.js")).deleteStream(name, context),
   }),

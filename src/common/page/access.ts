@@ -1,5 +1,9 @@
 /** The access token of a page, and the errors of its requests. */
 
+interface Cause {
+  readonly reason?: unknown;
+}
+
 const tokenKey = "quidditch-token";
 
 export class Refusal extends Error {
@@ -34,8 +38,9 @@ export function accessHeaders(): Record<string, string> {
 export async function refusalOf(response: Response): Promise<Refusal> {
   const { status } = response;
   const body = (await response.json().catch(() => undefined)) as { error?: unknown } | undefined;
-  const error = body?.error as string | { readonly reason?: unknown } | undefined;
-  const reason = typeof error === "string" ? error : error?.reason;
+  const error = body?.error as string | (Cause & { readonly root_cause?: Cause[] }) | undefined;
+  // The outer reason can be just "all shards failed".
+  const reason = typeof error === "string" ? error : (error?.root_cause?.[0] ?? error)?.reason;
   return new Refusal(
     status,
     typeof reason === "string" ? reason : `the response has status ${status}`,

@@ -9,6 +9,8 @@ export interface Bucket {
   readonly key_as_string?: string;
   readonly doc_count: number;
   readonly levels?: Aggregation;
+  readonly error?: Bucket;
+  readonly warning?: Bucket;
 }
 
 export interface Aggregation {

@@ -14,6 +14,7 @@ import { QueryBox } from "./parts/query-box.js";
 import { SourceBox, SourceList, useSources } from "./parts/sources.js";
 import { TimeBox } from "./parts/time-box.js";
 import { Toolbar } from "./parts/toolbar.js";
+import { useKeptFocus } from "./use-kept-focus.js";
 import { type Results, useSearch } from "./use-search.js";
 import { useAddress, useView, ViewContext } from "./use-view.js";
 
@@ -46,8 +47,9 @@ export function App(): JSX.Element {
 
 function Findings({ results }: { readonly results: Results }): JSX.Element {
   const { types, search, page, summary } = results;
-  const { view } = useView();
+  const { view, change } = useView();
   const list = useRef<HTMLElement>(null);
+  useKeptFocus(list);
   const present = useMemo(
     () => namesIn(page.value?.lines.slice(0, sampledLinesCount).map(({ source }) => source) ?? []),
     [page.value],
@@ -73,8 +75,11 @@ function Findings({ results }: { readonly results: Results }): JSX.Element {
               class={view.wrap ? "lines wrapped" : "lines"}
               tabIndex={-1}
               aria-label="Lines"
+              onClick={() => {
+                change({ follow: false }, "replace");
+              }}
             >
-              <Lines first={page.value} isCurrent={!page.isBusy} />
+              <Lines first={page.value} isCurrent={!page.isBusy && !page.failure} />
             </section>
           </div>
           {view.context && (

@@ -1,7 +1,8 @@
 /** Loads each part of the page. */
 import { Refusal } from "../../common/page/access.js";
 import { type Bucket, findAll, findSome, type Gap, request } from "./api.js";
-import { type FieldTypes, type Level, levelOf, typesOfValues } from "./model/fields.js";
+import { type Fields, type FieldTypes, typesOfValues } from "./model/fields.js";
+import { type Level, levelOf, levelQueryOf } from "./model/levels.js";
 import { textOf } from "./model/json.js";
 import {
   highlightOf,
@@ -12,6 +13,8 @@ import {
   pageLinesCount,
   queryOf,
   type Search,
+  timeMsOf,
+  usualFieldsOf,
 } from "./model/search.js";
 import { barsOf, type Range } from "./model/times.js";
 import type { Place } from "./model/view.js";
@@ -19,7 +22,7 @@ import type { Place } from "./model/view.js";
 export interface Types {
   readonly index: string;
   readonly types: FieldTypes;
-  /** True if the types are guessed from some hits, because no master has responded. */
+  /** True if the types are guessed from some hits, because the mapping has not arrived. */
   readonly isGuessed: boolean;
 }
 
@@ -27,6 +30,7 @@ export interface Page {
   readonly search: Search;
   readonly lines: readonly Line[];
   readonly isLast: boolean;
+  readonly lacksLateLines?: boolean;
   readonly gap: Gap | undefined;
 }
 
@@ -42,25 +46,31 @@ export interface Summary {
   readonly gap: Gap | undefined;
 }
 
+/** A minute, and the time until the next round. */
+const lateMsMax = 65_000;
+const followedCountMax = 1000;
 const mappingMsMax = 2000;
 const levelNamesCountMax = 100;
 
 export async function loadTypes(index: string, signal: AbortSignal): Promise<Types> {
   try {
-    const path = `${encodeURIComponent(index)}/_field_caps?fields=*`;
+    const path = `${encodeURIComponent(index)}/_field_caps?fields=*&include_unmapped=true`;
     const soon = AbortSignal.any([signal, AbortSignal.timeout(mappingMsMax)]);
     const { fields, indices } = await request<{
-      fields: Record<string, object>;
+      fields: Record<string, Record<string, { indices?: string[] }>>;
       indices: string[];
     }>(path, soon);
     if (indices.length === 0) throw new Refusal(404, `no index matches [${index}]`);
-    const types = Object.entries(fields).map(([name, own]) => [name, Object.keys(own)] as const);
+    const types = Object.entries(fields).map(([name, own]) => {
+      const lists = Object.entries(own).map(([type, one]) => [type, one.indices ?? []] as const);
+      return [name, Object.fromEntries(lists)] as const;
+    });
     return { index, types: new Map(types), isGuessed: false };
   } catch (thrown) {
     if (signal.aborted || (thrown instanceof Refusal && thrown.status < 500)) throw thrown;
     const body = { size: pageLinesCount, _source: false, fields: [{ field: "*" }] };
     const { hits } = (await findSome(index, body, signal)).hits;
-    const values = hits.map((hit) => (hit as { fields?: Record<string, unknown[]> }).fields ?? {});
+    const values = hits.map((hit) => hit.fields ?? {});
     return { index, types: typesOfValues(values), isGuessed: true };
   }
 }
@@ -74,12 +84,25 @@ export async function loadPage(
   const body = {
     ...linesBodyOf(search, size),
     search_after: after,
+    fields: usualFieldsOf(search.fields),
     highlight: highlightOf(search),
     track_total_hits: false,
   };
   const { hits, gap } = await (after ? findAll : findSome)(search.index, body, signal);
   const lines = hits.hits.map((hit) => lineOf(hit, search.fields));
   return { search, lines, isLast: lines.length < size, gap };
+}
+
+/** Includes all times at which a late line can arrive, unless they have too many lines. */
+export async function loadFollowed(search: Search, signal: AbortSignal): Promise<Page> {
+  const first = await loadPage(search, { size: pageLinesCount }, signal);
+  const after = first.lines.at(-1)?.place;
+  const toMs = search.range?.toMs ?? 0;
+  const fromMs = Math.max(toMs - lateMsMax, search.range?.fromMs ?? 0);
+  if (first.isLast || first.gap || !after || timeMsOf(after) < fromMs) return first;
+  const size = followedCountMax - pageLinesCount;
+  const more = await loadPage({ ...search, range: { fromMs, toMs } }, { size, after }, signal);
+  return { ...first, lines: [...first.lines, ...more.lines], lacksLateLines: !more.isLast };
 }
 
 export async function loadSummary(search: Search, signal: AbortSignal): Promise<Summary> {
@@ -90,7 +113,6 @@ export async function loadSummary(search: Search, signal: AbortSignal): Promise<
     return { search, total: hits.total?.value ?? 0, bars: [], intervalMs: 0, gap };
   }
   const { intervalMs, offsetMs } = barsOf(range, utc);
-  const level = fields.level?.exact;
   const bars = {
     date_histogram: {
       field: fields.time,
@@ -98,7 +120,7 @@ export async function loadSummary(search: Search, signal: AbortSignal): Promise<
       offset: offsetMs,
       min_doc_count: 1,
     },
-    aggs: level && { levels: { terms: { field: level, size: levelNamesCountMax } } },
+    aggs: levelAggregationsOf(fields),
   };
   const { hits, aggregations, gap } = await findSome(
     search.index,
@@ -119,14 +141,28 @@ export async function loadSummary(search: Search, signal: AbortSignal): Promise<
   return { search, total: hits.total?.value ?? 0, bars: all, intervalMs, gap };
 }
 
+function levelAggregationsOf({ levels }: Fields): object | undefined {
+  if (levels.length === 0) return undefined;
+  const field = levels.length === 1 ? levels[0]?.exact : undefined;
+  if (field !== undefined) return { levels: { terms: { field, size: levelNamesCountMax } } };
+  const names = levels.map(({ name }) => name);
+  return {
+    error: { filter: levelQueryOf("error", names) },
+    warning: { filter: levelQueryOf("warning", names) },
+  };
+}
+
 /** A line with several levels must not make its bar higher. */
-function countsOf(bucket: Bucket | undefined): Bar["counts"] {
-  const counts = { error: 0, warning: 0, other: bucket?.doc_count ?? 0 };
-  for (const { key, doc_count: count } of bucket?.levels?.buckets ?? []) {
+function countsOf(bucket: Bucket = { key: 0, doc_count: 0 }): Bar["counts"] {
+  const counts = { error: 0, warning: 0, other: bucket.doc_count };
+  const move = (level: Level, count = 0): void => {
     const moved = Math.min(count, counts.other);
     counts.other -= moved;
-    counts[levelOf(textOf(key))] += moved;
-  }
+    counts[level] += moved;
+  };
+  move("error", bucket.error?.doc_count);
+  move("warning", bucket.warning?.doc_count);
+  for (const one of bucket.levels?.buckets ?? []) move(levelOf(textOf(one.key)), one.doc_count);
   return counts;
 }
 
@@ -149,12 +185,23 @@ export async function loadAllTimes(
   return { total: hits.total?.value ?? 0, range: { fromMs, toMs: lastMs + 1 } };
 }
 
-/** Counts the matches that no range can show. */
-export async function loadTimelessCount(search: Search, signal: AbortSignal): Promise<number> {
-  const query = queryOf(
-    { ...search, range: undefined },
-    negated({ exists: { field: search.fields.time } }),
-  );
-  const { hits } = await findAll(search.index, { size: 0, track_total_hits: true, query }, signal);
-  return hits.total?.value ?? 0;
+/** Counts the matches without a time, and those from a host whose clock is ahead. */
+export async function loadUnlisted(
+  search: Search,
+  signal: AbortSignal,
+): Promise<{ timelessCount: number; futureCount: number }> {
+  const field = search.fields.time ?? "";
+  const count = async (clause: object): Promise<number> => {
+    const query = queryOf({ ...search, range: undefined }, clause);
+    const { hits } = await findAll(
+      search.index,
+      { size: 0, track_total_hits: true, query },
+      signal,
+    );
+    return hits.total?.value ?? 0;
+  };
+  return {
+    timelessCount: await count(negated({ exists: { field } })),
+    futureCount: await count({ range: { [field]: { gt: "now+5s" } } }),
+  };
 }

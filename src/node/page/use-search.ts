@@ -1,10 +1,18 @@
 /** Runs the search of the view, and repeats it while the page follows new lines. */
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { nowMs } from "./api.js";
-import { loadPage, loadSummary, loadTypes, type Page, type Summary, type Types } from "./loads.js";
+import {
+  loadFollowed,
+  loadPage,
+  loadSummary,
+  loadTypes,
+  type Page,
+  type Summary,
+  type Types,
+} from "./loads.js";
 import { fieldsOf } from "./model/fields.js";
-import { firstLinesCount, pageLinesCount, type Search } from "./model/search.js";
+import { firstLinesCount, type Search } from "./model/search.js";
 import { resolved } from "./model/times.js";
 import { type Loaded, useLoad } from "./use-load.js";
 import type { Controls } from "./use-view.js";
@@ -17,6 +25,8 @@ export interface Results {
 }
 
 const followMs = 2000;
+/** After so many rounds, the page also looks for new fields. */
+const roundsPerMappingCount = 15;
 
 export function useSearch({ view, round, change }: Controls): Results {
   const { index, q, filters, utc, from, to, time, follow } = view;
@@ -24,14 +34,15 @@ export function useSearch({ view, round, change }: Controls): Results {
   const types = useLoad(index === "" ? undefined : index, loadTypes, round);
   const known = types.value?.index === index ? types.value.types : undefined;
   const fields = useMemo(() => known && fieldsOf(known, time), [known, time]);
+  const subject = JSON.stringify([index, q, filters, utc, from, to, time, round]);
   const search = useMemo((): Search | undefined => {
     if (fields === undefined) return undefined;
     const atMs = nowMs();
     const range = { fromMs: resolved(from, atMs), toMs: resolved(to, atMs) };
     return { index, q, filters, utc, fields, range: fields.time === undefined ? undefined : range };
-  }, [fields, q, JSON.stringify(filters), utc, from, to, tick]);
-  const size = follow ? pageLinesCount : firstLinesCount;
-  const page = useLoad(search, (one, signal) => loadPage(one, { size }, signal));
+    // A new round first loads the fields.
+  }, [fields, JSON.stringify([q, filters, utc, from, to]), tick]);
+  const page = useFirstPage(search, subject, follow);
   // The histogram would compete with the first lines for the threads of the nodes.
   const summary = useLoad(page.value?.search, loadSummary);
 
@@ -39,21 +50,45 @@ export function useSearch({ view, round, change }: Controls): Results {
   const isIdle = !types.isBusy && !page.isBusy && !summary.isBusy;
   useEffect(() => {
     if (!follow || !isIdle) return undefined;
-    const timer = setTimeout(setTick, followMs, tick + 1);
+    const timer = setTimeout(() => {
+      if (types.failure || tick % roundsPerMappingCount === roundsPerMappingCount - 1)
+        types.retry();
+      setTick(tick + 1);
+    }, followMs);
     return () => {
       clearTimeout(timer);
     };
   }, [follow, isIdle, tick]);
+  const hasNoTime = fields !== undefined && fields.time === undefined;
   useEffect(() => {
     if (!follow) return undefined;
     const stop = (): void => {
-      if (scrollY > 0) change({ follow: false }, "replace");
+      if (scrollY > 0 || hasNoTime) change({ follow: false }, "replace");
     };
     scrollTo(0, 0);
+    stop();
     addEventListener("scroll", stop);
     return () => {
       removeEventListener("scroll", stop);
     };
-  }, [follow]);
+  }, [follow, hasNoTime]);
   return { types, search, page, summary };
+}
+
+/** A round of following that fails, or that ends after the person has stopped, changes no line. */
+function useFirstPage(search: Search | undefined, subject: string, follow: boolean): Loaded<Page> {
+  const shown = useRef<{ subject: string; page: Page }>(undefined);
+  const isFollowing = useRef(follow);
+  isFollowing.current = follow;
+  const earlier = shown.current?.subject === subject ? shown.current.page : undefined;
+  const loaded = useLoad(search, async (one, signal) => {
+    const page = await (follow
+      ? loadFollowed(one, signal)
+      : loadPage(one, { size: firstLinesCount }, signal));
+    if (earlier !== undefined && follow && !isFollowing.current) return earlier;
+    shown.current = { subject, page };
+    return page;
+  });
+  const value = loaded.value ?? (loaded.failure && earlier);
+  return { ...loaded, value: value?.search.index === search?.index ? value : undefined };
 }

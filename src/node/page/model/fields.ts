@@ -8,6 +8,8 @@ export interface Field {
   readonly types: readonly string[];
   /** The field that has the whole values, such as `host.keyword`. Only it can be counted. */
   readonly exact: string | undefined;
+  /** True if some indices have the whole values in the field, and all others in its `.keyword`. */
+  readonly isSplit: boolean;
 }
 
 export interface Fields {
@@ -15,14 +17,16 @@ export interface Fields {
   /** Undefined if the documents are listed by relevance. */
   readonly time: string | undefined;
   readonly message: string | undefined;
-  readonly level: Field | undefined;
-  /** The fields for the host and the service, whose values the context of a line shares. */
-  readonly origin: readonly string[];
+  /** Indices can differ in the field that they use. */
+  readonly levels: readonly Field[];
+  /** The fields for the host, and those for the service. */
+  readonly origins: readonly (readonly string[])[];
 }
 
-export type FieldTypes = ReadonlyMap<string, readonly string[]>;
+/** The types of each field, each with its indices. The list is empty if all indices are alike. */
+export type FieldTypes = ReadonlyMap<string, Readonly<Record<string, readonly string[]>>>;
 
-/** The first name that exists is used. */
+/** Earlier names have priority. */
 const usualNames = {
   time: "@timestamp timestamp time ts timegenerated timereported",
   message: "message msg MESSAGE log body text line title",
@@ -30,8 +34,12 @@ const usualNames = {
   host: "host.name host.hostname hostname host HOST kubernetes.pod.name kubernetes.pod_name",
   service: "service.name service app application container.name programname PROGRAM",
 };
-const countable =
-  /^(keyword|constant_keyword|boolean|ip|byte|short|integer|(unsigned_)?long|double|(half_|scaled_)?float)$/;
+const countable = [
+  /^(constant_)?keyword$/,
+  /^(byte|short|integer|(unsigned_)?long|double|(half_|scaled_)?float)$/,
+  /^boolean$/,
+  /^ip$/,
+];
 /** A guessed `.keyword` omits longer values. */
 const keywordLengthMax = 256;
 /** A longer phrase could have more words than a query may have. */
@@ -40,28 +48,37 @@ const filterLengthMax = 1000;
 /** @param chosenTime See `View.time`. */
 export function fieldsOf(types: FieldTypes, chosenTime: string): Fields {
   const all = new Map<string, Field>();
-  const isCountable = (name: string): boolean =>
-    types.get(name)?.every((type) => countable.test(type)) === true;
-  for (const [name, own] of [...types].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const isInner = name.endsWith(".keyword") && types.get(shownName(name))?.includes("text");
-    if (isInner === true || own.every((type) => /^(_|object$|nested$)/.test(type))) continue;
-    // If a field is a keyword in some indices, only the others have `.keyword`.
-    const exact = own.join() === "text" ? `${name}.keyword` : name;
-    all.set(name, { name, types: own, exact: isCountable(exact) ? exact : undefined });
+  for (const name of [...types.keys()].sort()) {
+    const field = fieldOf(name, types);
+    const isInner = name.endsWith(".keyword") && types.get(shownName(name))?.["text"] !== undefined;
+    if (!isInner && !field.types.every((type) => /^(_|object$|nested$)/.test(type)))
+      all.set(name, field);
   }
-  const find = (names: string, fits: (field: Field) => boolean = () => true): Field | undefined =>
-    names
-      .split(" ")
-      .map((name) => all.get(name))
-      .find((field) => field !== undefined && fits(field));
-  const time = chosenTime === "" ? find(usualNames.time, isDate)?.name : chosenTime;
+  const among = (names: string): Field[] => names.split(" ").flatMap((name) => all.get(name) ?? []);
+  const time = chosenTime === "" ? among(usualNames.time).find(isDate)?.name : chosenTime;
   return {
     all,
     time: time === "_score" ? undefined : time,
-    message: find(usualNames.message)?.name,
-    level: find(usualNames.level),
-    origin: [usualNames.host, usualNames.service].flatMap((names) => find(names)?.name ?? []),
+    message: among(usualNames.message)[0]?.name,
+    levels: among(usualNames.level),
+    origins: [usualNames.host, usualNames.service].map((names) =>
+      among(names).map(({ name }) => name),
+    ),
   };
+}
+
+function fieldOf(name: string, all: FieldTypes): Field {
+  const own = all.get(name) ?? {};
+  const types = Object.keys(own).filter((type) => type !== "unmapped");
+  const { keyword: inner, unmapped: lacking = [] } = all.get(`${name}.keyword`) ?? {};
+  const texts = own["text"] ?? [];
+  const isLacking =
+    texts.length === 0 ? lacking.length > 0 : texts.some((index) => lacking.includes(index));
+  const hasInner = inner !== undefined && !isLacking;
+  const isCountable = countable.some((kind) => types.every((type) => kind.test(type)));
+  const ofText = hasInner && types.join() === "text" ? `${name}.keyword` : undefined;
+  const isSplit = hasInner && types.toSorted().join() === "keyword,text";
+  return { name, types, exact: isCountable ? name : ofText, isSplit };
 }
 
 export function isDate({ types }: Field): boolean {
@@ -85,7 +102,7 @@ export function typesOfValues(
   }
   for (const [name, [type]] of types)
     if (type === "keyword" && types.has(`${name}.keyword`)) types.set(name, ["text"]);
-  return types;
+  return new Map([...types].map(([name, [type = ""]]) => [name, { [type]: [] }]));
 }
 
 /** Returns undefined if no query can select the value. */
@@ -93,20 +110,25 @@ export function filterFor(fields: Fields, name: string, value: Scalar): Filter |
   if (value === null) return ["-", "exists", name, null];
   const length = typeof value === "string" ? value.length : 0;
   if (length > filterLengthMax) return undefined;
-  const exact = fields.all.get(name)?.exact;
+  const { exact, isSplit } = fields.all.get(name) ?? {};
+  if (isSplit === true && length <= keywordLengthMax) return ["+", "split_term", name, value];
   const isExact = exact !== undefined && (exact === name || length <= keywordLengthMax);
   return isExact ? ["+", "term", exact, value] : ["+", "match_phrase", name, value];
 }
 
-export function inverted([sign, ...subject]: Filter): Filter {
-  return [sign === "+" ? "-" : "+", ...subject];
+/** Returns the fields that a query string or a filter names, but that no index has. */
+export function unknownFields({ all }: Fields, q: string, filters: readonly Filter[]): string[] {
+  const withoutValues = q.replaceAll(/"(?:\\.|[^"\\])*"|[[{][^\]}]*/g, " ");
+  const typed = [...withoutValues.matchAll(/(?:^|[\s(])[-+]?([a-z@][\w.@-]*):/gi)].map(
+    ([, name = ""]) => name,
+  );
+  const isKnown = (name: string): boolean =>
+    all.has(name) || (name.includes(".") && isKnown(name.replace(/\.[^.]*$/, "")));
+  return [...new Set([...typed, ...filters.map(([, , name]) => name)])].filter(
+    (name) => !isKnown(name),
+  );
 }
 
-export const levels = ["error", "warning", "other"] as const;
-export type Level = (typeof levels)[number];
-
-/** Knows the names of most loggers, and the numbers of syslog (0 to 7) and pino (10 to 60). */
-export function levelOf(text: string): Level {
-  if (/^(err|fatal|crit|alert|emerg|severe|panic|[0-3]$|[56]0$|[ef]$)/i.test(text)) return "error";
-  return /^(warn|4$|40$|w$)/i.test(text) ? "warning" : "other";
+export function inverted([sign, ...subject]: Filter): Filter {
+  return [sign === "+" ? "-" : "+", ...subject];
 }

@@ -1,6 +1,6 @@
 /** Builds the bodies of searches. Values go only into JSON, never into a query string. */
 import type { Fields } from "./fields.js";
-import { type Source, textOf, valuesAt } from "./json.js";
+import { type Scalar, type Source, textOf, valuesAt } from "./json.js";
 import { marks } from "./text.js";
 import type { Range } from "./times.js";
 import type { Filter, Place, View } from "./view.js";
@@ -15,6 +15,7 @@ export interface Search extends Pick<View, "index" | "q" | "filters" | "utc"> {
 export interface Hit {
   readonly _source?: Source;
   readonly sort: Place;
+  readonly fields?: Readonly<Record<string, readonly Scalar[]>>;
   readonly highlight?: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -23,6 +24,9 @@ export interface Line {
   readonly key: string;
   readonly place: Place;
   readonly source: Source;
+  readonly level: string;
+  /** The field and the value for the host and for the service, if the line has them. */
+  readonly origin: readonly (readonly [name: string, value: Scalar])[];
   /** The message with marks around its matches. */
   readonly marked: string | undefined;
 }
@@ -53,6 +57,13 @@ function wordsOf({ q, utc }: Search): object {
 }
 
 function clauseOf([, query, field, value]: Filter): object {
+  if (query === "split_term") {
+    const inner = `${field}.keyword`;
+    const own = {
+      bool: { filter: { term: { [field]: value } }, must_not: { exists: { field: inner } } },
+    };
+    return { bool: { should: [{ term: { [inner]: value } }, own] } };
+  }
   return { [query]: query === "exists" ? { field } : { [field]: value } };
 }
 
@@ -86,13 +97,20 @@ export function highlightOf(search: Search): object | undefined {
   };
 }
 
-export function lineOf(
-  { _source: source = {}, sort, highlight }: Hit,
-  { message = "" }: Fields,
-): Line {
+/** The option `fields` also finds the value of an alias, which the source lacks. */
+export function usualFieldsOf({ levels, origins }: Fields): string[] {
+  return [...levels.map(({ name }) => name), ...origins.flat()];
+}
+
+export function lineOf(hit: Hit, { message = "", levels, origins }: Fields): Line {
+  const { _source: source = {}, sort, highlight, fields = {} } = hit;
   // Of several messages, the highlight would omit those without a match.
   const marked = valuesAt(source, message).length === 1 ? highlight?.[message]?.[0] : undefined;
-  return { key: JSON.stringify(sort.slice(1)), place: sort, source, marked };
+  const first = (names: readonly string[]): Line["origin"] =>
+    names.flatMap((name) => fields[name]?.map((value) => [name, value] as const) ?? []).slice(0, 1);
+  const level = textOf(first(levels.map(({ name }) => name))[0]?.[1]);
+  const origin = origins.flatMap(first);
+  return { key: JSON.stringify(sort.slice(1)), place: sort, source, level, origin, marked };
 }
 
 /** The sort value of the type `date_nanos` counts nanoseconds. */

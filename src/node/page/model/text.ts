@@ -9,8 +9,15 @@ export const marks: { readonly start: string; readonly end: string } = {
 };
 
 const escape = String.fromCharCode(0x1b);
-/** rsyslog writes the character ESC as `#033`. */
-const terminalCodes = new RegExp(String.raw`(?:${escape}|#033)\[[\d;:?]*[A-Za-z]`, "g");
+/** rsyslog writes the character ESC as `#033`. A highlight can begin within a code. */
+const terminalCodes = new RegExp(
+  [
+    String.raw`(?:${escape}|#033)\[(?:[\d;:?]|${marks.start})*[A-Za-z]`,
+    String.raw`${escape}\(B`,
+    String.raw`${escape}\][^\x07${escape}]*(?:\x07|${escape}\\)`,
+  ].join("|"),
+  "g",
+);
 /** Control characters, and those that change the direction of the following text. */
 const invisible = /(?![\n\t])[\p{Cc}\u202A-\u202E\u2066-\u2069]/gu;
 
@@ -23,7 +30,9 @@ export function readable(text: string): string {
 export function partsOf(marked: string, lengthMax: number): { parts: string[]; cutCount: number } {
   const parts: string[] = [];
   let leftCount = lengthMax;
-  for (const part of marked.replaceAll(marks.end, marks.start).split(marks.start)) {
+  const marksOf = (code: string): string => marks.start.repeat(code.split(marks.start).length - 1);
+  const plain = marked.replaceAll(marks.end, marks.start).replace(terminalCodes, marksOf);
+  for (const part of plain.split(marks.start)) {
     if (leftCount > 0) parts.push(readable(part.slice(0, leftCount)));
     leftCount -= part.length;
   }

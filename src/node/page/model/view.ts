@@ -5,7 +5,8 @@ import { resolved } from "./times.js";
 /** Has all parts of its query, so that a shared address does not depend on the mapping. */
 export type Filter = readonly [
   sign: "+" | "-",
-  query: "term" | "match_phrase" | "exists",
+  /** `split_term` is a `term` on `.keyword` where that exists, and else on the field. */
+  query: "term" | "split_term" | "match_phrase" | "exists",
   field: string,
   value: Scalar,
 ];
@@ -26,6 +27,8 @@ export interface View {
   readonly columns: readonly string[];
   /** The line whose neighbours are shown. */
   readonly context: Place | undefined;
+  /** True if the context has all services of the host. */
+  readonly wholeHost: boolean;
   readonly utc: boolean;
   readonly wrap: boolean;
   readonly follow: boolean;
@@ -41,6 +44,7 @@ export const firstView: View = {
   filters: [],
   columns: [],
   context: undefined,
+  wholeHost: false,
   utc: false,
   wrap: false,
   follow: false,
@@ -75,10 +79,16 @@ const checks: Readonly<Record<keyof View, Check>> = {
   around: tupleOf(isTime, isTime),
   time: isText,
   filters: listOf(
-    tupleOf(oneOf("+", "-"), oneOf("term", "match_phrase", "exists"), isText, isScalar),
+    tupleOf(
+      oneOf("+", "-"),
+      oneOf("term", "split_term", "match_phrase", "exists"),
+      isText,
+      isScalar,
+    ),
   ),
   columns: listOf(isText),
   context: tupleOf(isScalar, isText, isText),
+  wholeHost: isFlag,
   utc: isFlag,
   wrap: isFlag,
   follow: isFlag,

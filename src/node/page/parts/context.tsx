@@ -5,8 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Refusal } from "../../../common/page/access.js";
 import { findAll } from "../api.js";
 import { filterFor } from "../model/fields.js";
-import { valuesAt } from "../model/json.js";
-import { type Line, lineOf, linesBodyOf, type Search } from "../model/search.js";
+import { type Line, lineOf, linesBodyOf, type Search, usualFieldsOf } from "../model/search.js";
 import type { Filter, Place } from "../model/view.js";
 import { useLoad } from "../use-load.js";
 import { useView } from "../use-view.js";
@@ -33,9 +32,12 @@ export function ContextDialog(props: {
   const { view, change } = useView();
   const dialog = useRef<HTMLDialogElement>(null);
   const [step, setStep] = useState(0);
+  const { wholeHost: isWholeHost } = view;
   const count = counts[step] ?? 0;
-  const { value, failure, isBusy, retry } = useLoad(count, (size, signal) =>
-    load(search, place, size, signal),
+  const { value, failure, isBusy, retry } = useLoad(
+    count,
+    (size, signal) => load(search, { place, size, isWholeHost }, signal),
+    isWholeHost,
   );
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useLayoutEffect(
@@ -66,15 +68,7 @@ export function ContextDialog(props: {
         change({ context: undefined });
       }}
     >
-      <header>
-        <h2 id="context">Context</h2>
-        <span class="quiet">
-          {value && (value.filters.map(filterText).join(", ") || "of all hosts and services")}
-        </span>
-        <button type="button" onClick={() => dialog.current?.close()}>
-          Close
-        </button>
-      </header>
+      <Header context={value} onClose={() => dialog.current?.close()} />
       {failure && <Problem failure={failure} onRetry={retry} />}
       {value && (
         <div class={view.wrap ? "lines wrapped" : "lines"}>
@@ -84,6 +78,39 @@ export function ContextDialog(props: {
         </div>
       )}
     </dialog>
+  );
+}
+
+function Header(props: {
+  readonly context: Context | undefined;
+  readonly onClose: () => void;
+}): JSX.Element {
+  const { context, onClose } = props;
+  const {
+    view: { wholeHost },
+    change,
+  } = useView();
+  return (
+    <header>
+      <h2 id="context">Context</h2>
+      <span class="quiet">
+        {context && (context.filters.map(filterText).join(", ") || "of all hosts and services")}
+      </span>
+      {context?.chosen.origin.length === 2 && (
+        <button
+          type="button"
+          aria-pressed={wholeHost}
+          onClick={() => {
+            change({ wholeHost: !wholeHost }, "replace");
+          }}
+        >
+          All services
+        </button>
+      )}
+      <button type="button" onClick={onClose}>
+        Close
+      </button>
+    </header>
   );
 }
 
@@ -109,8 +136,7 @@ function End(props: {
 
 async function load(
   search: Search,
-  place: Place,
-  size: number,
+  { place, size, isWholeHost }: { place: Place; size: number; isWholeHost: boolean },
   signal: AbortSignal,
 ): Promise<Context> {
   const { index, fields } = search;
@@ -119,10 +145,15 @@ async function load(
     order: "asc" | "desc",
     after?: Place,
   ): Promise<Line[]> => {
-    const body = linesBodyOf({ ...search, q: "", filters, range: undefined }, size, order);
+    const timed: Filter = ["+", "exists", fields.time ?? "_id", null];
+    const body = linesBodyOf(
+      { ...search, q: "", filters: [...filters, timed], range: undefined },
+      size,
+      order,
+    );
     const { hits } = await findAll(
       index,
-      { ...body, search_after: after, track_total_hits: false },
+      { ...body, fields: usualFieldsOf(fields), search_after: after, track_total_hits: false },
       signal,
     );
     return hits.hits.map((hit) => lineOf(hit, fields));
@@ -135,8 +166,9 @@ async function load(
     "desc",
   );
   if (chosen === undefined) throw new Refusal(410, "this line no longer exists");
-  const filters = fields.origin
-    .map((name) => filterFor(fields, name, valuesAt(chosen.source, name)[0] ?? null))
+  const filters = chosen.origin
+    .slice(0, isWholeHost && chosen.origin.length === 2 ? 1 : 2)
+    .map(([name, value]) => filterFor(fields, name, value))
     .filter((filter) => filter !== undefined);
   const [newer, older] = await Promise.all([
     find(filters, "asc", chosen.place),

@@ -40,6 +40,9 @@ export function Differences(props: {
   const { change } = useView();
   const whole = { fromMs: resolved(around[0], Date.now()), toMs: resolved(around[1], Date.now()) };
   const countable = [...search.fields.all.values()].filter(({ exact }) => exact !== undefined);
+  const mixed = [...search.fields.all.values()].filter(
+    ({ exact, types }) => exact === undefined && types.length > 1,
+  );
   const fields = countable
     .toSorted((a, b) => Number(present.has(b.name)) - Number(present.has(a.name)))
     .slice(0, fieldsCountMax);
@@ -68,6 +71,12 @@ export function Differences(props: {
       </header>
       {failure && <Problem failure={failure} effect="The comparison has failed." onRetry={retry} />}
       {result && <List search={search} comparison={result} />}
+      {mixed.length > 0 && (
+        <p class="quiet">
+          These fields differ between the indices, and are not compared:{" "}
+          {oneLine(mixed.map(({ name }) => name).join(", "))}
+        </p>
+      )}
       {countable.length > fieldsCountMax && (
         <p class="quiet">
           Only {fieldsCountMax} of {countText(countable.length, "field")} are compared, first those

@@ -10,7 +10,7 @@ import { useView } from "../use-view.js";
 export function filterText([sign, query, field, value]: Filter): string {
   const name = oneLine(shownName(field));
   if (query === "exists") return `${name} ${sign === "+" ? "exists" : "is missing"}`;
-  const verbs = query === "term" ? ["is", "is not"] : ["contains", "lacks"];
+  const verbs = query === "match_phrase" ? ["contains", "lacks"] : ["is", "is not"];
   return `${name} ${verbs[sign === "+" ? 0 : 1]} ${oneLine(textOf(value))}`;
 }
 

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { timeValueText } from "../../../common/base/text.js";
 import type { Bar, Summary } from "../loads.js";
-import { levels } from "../model/fields.js";
+import { levels } from "../model/levels.js";
 import { countText } from "../model/text.js";
 import { type Range, shortTimeText, timesOf } from "../model/times.js";
 import { useView } from "../use-view.js";
@@ -121,7 +121,7 @@ function Legend({
   } = summary;
   const range = rangeOf(selected);
   const counted = range ? selected : bars;
-  const hasLevels = fields.level?.exact !== undefined;
+  const hasLevels = fields.levels.length > 0;
   return (
     <>
       {(hasLevels ? levels : (["other"] as const)).map((level) => (

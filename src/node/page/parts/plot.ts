@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 
 import type { Summary } from "../loads.js";
-import { levels } from "../model/fields.js";
+import { levels } from "../model/levels.js";
 import { timeText } from "../model/times.js";
 import { useLoad } from "../use-load.js";
 

@@ -7,6 +7,7 @@ import { oneLine } from "../model/text.js";
 import { useView } from "../use-view.js";
 import { type Completion, useCompletions } from "./use-completions.js";
 import { useDraft } from "./use-draft.js";
+import { useSubmit } from "./use-submit.js";
 
 export function syntaxErrorOf(
   failure: Error | undefined,
@@ -21,7 +22,7 @@ export function QueryBox(props: {
   readonly search: Search | undefined;
   readonly failure: Error | undefined;
 }): JSX.Element {
-  const { view, change, reload } = useView();
+  const { view } = useView();
   const input = useRef<HTMLInputElement>(null);
   const [draft, setDraft] = useDraft(view.q);
   const { completions, active, close, onTyped, complete, handlesKey } = useCompletions(
@@ -31,11 +32,10 @@ export function QueryBox(props: {
   );
   const error = syntaxErrorOf(props.failure);
   useLayoutEffect(() => input.current?.focus(), []);
-  const submit = (): void => {
+  const submit = useSubmit(() => {
     close();
-    if (draft === view.q) reload();
-    else change({ q: draft });
-  };
+    return { q: draft };
+  });
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.isComposing) return;
     if (handlesKey(event.key)) event.preventDefault();

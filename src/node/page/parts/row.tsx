@@ -2,7 +2,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
-import { type Fields, levelOf } from "../model/fields.js";
+import type { Fields } from "../model/fields.js";
+import { levelOf } from "../model/levels.js";
 import { entriesOf, joined, textOf, valuesAt } from "../model/json.js";
 import { type Line, type Search, timeMsOf } from "../model/search.js";
 import { countText, oneLine, partsOf } from "../model/text.js";
@@ -27,7 +28,7 @@ export function Heads({
   return (
     <div class="cells heads" aria-hidden="true">
       <span class="when">{oneLine(fields.time ?? "_id")}</span>
-      {fields.level && <span class="level">{oneLine(fields.level.name)}</span>}
+      {fields.levels.length > 0 && <span class="level">level</span>}
       {columns.map((name) => (
         <span key={name} class="cell">
           {oneLine(name)}
@@ -41,7 +42,7 @@ export function Heads({
 export function Row({ line, search, columns, isChosen }: Props): JSX.Element {
   const { fields, utc } = search;
   const [isOpen, setOpen] = useState(false);
-  const level = joined(valuesAt(line.source, fields.level?.name));
+  const { level } = line;
   const { parts, cutCount } = partsOf(messageOf(line, fields), shownLengthMax);
   const toggle = ({ target }: MouseEvent): void => {
     // A drag that selects text also ends with a click.
@@ -54,7 +55,7 @@ export function Row({ line, search, columns, isChosen }: Props): JSX.Element {
         <button type="button" class="plain when" aria-expanded={isOpen}>
           {fields.time === undefined ? oneLine(line.place[2]) : timeText(timeMsOf(line.place), utc)}
         </button>
-        {fields.level && <span class="level">{level && oneLine(level)}</span>}
+        {fields.levels.length > 0 && <span class="level">{level && oneLine(level)}</span>}
         {columns.map((name) => (
           <span key={name} class="cell">
             {valuesAt(line.source, name)

@@ -57,7 +57,7 @@ export function Share({ search }: { readonly search: Search }): JSX.Element {
             Download {format.toUpperCase()}
           </button>
         ))}
-        <span role="status">{isBusy ? "Loading …" : value}</span>
+        <span role="status">{isBusy ? "Loading …" : download?.search === search && value}</span>
         {failure && !isBusy && (
           <Problem failure={failure} effect="No file was saved." onRetry={retry} />
         )}

@@ -6,9 +6,10 @@ import { timeZoneText } from "../../../common/page/time-zone.js";
 import { nowMs } from "../api.js";
 import { type Fields, isDate } from "../model/fields.js";
 import { oneLine } from "../model/text.js";
-import { readTyped, shortTimeText } from "../model/times.js";
+import { readTyped, resolved, shortTimeText } from "../model/times.js";
 import { useView } from "../use-view.js";
 import { useDraft } from "./use-draft.js";
+import { useSubmit } from "./use-submit.js";
 
 type Option = readonly [value: string, label: string];
 
@@ -56,29 +57,22 @@ function RangeBox(): JSX.Element {
   useLayoutEffect(() => {
     setProblem("");
   }, [view.from, view.to]);
-  const apply = (): void => {
-    const times = readTyped({ from: from.trim(), to: to.trim() }, nowMs(), view.utc);
-    setProblem(typeof times === "string" ? times : "");
-    if (typeof times !== "string")
-      change({ ...times, around: undefined, follow: view.follow && times.to === "now" });
-  };
   const isEdited = from !== shown(view.from) || to !== shown(view.to);
+  // A local time can mean two moments, so an unchanged text keeps its moment.
+  const typed = (text: string, time: string): string => (text === shown(time) ? time : text.trim());
+  const apply = useSubmit(() => {
+    if (!isEdited) return {};
+    const times = readTyped(
+      { from: typed(from, view.from), to: typed(to, view.to) },
+      nowMs(),
+      view.utc,
+    );
+    setProblem(typeof times === "string" ? times : "");
+    return typeof times === "string"
+      ? undefined
+      : { ...times, around: undefined, follow: view.follow && times.to === "now" };
+  });
   const preset = view.to === "now" ? presets.find(([time]) => time === view.from) : undefined;
-  const box = (label: string, value: string, set: (text: string) => void): JSX.Element => (
-    <label>
-      <span class="quiet">{label}</span>
-      <input
-        value={value}
-        spellcheck={false}
-        onInput={(event) => {
-          set(event.currentTarget.value);
-        }}
-        onKeyDown={({ key }) => {
-          if (key === "Enter") apply();
-        }}
-      />
-    </label>
-  );
   return (
     <>
       <Choice
@@ -89,8 +83,8 @@ function RangeBox(): JSX.Element {
           change({ from: time, to: "now", around: undefined });
         }}
       />
-      {box("From", from, setFrom)}
-      {box("To", to, setTo)}
+      <TimeInput label="From" text={from} onText={setFrom} onEnter={apply} />
+      <TimeInput label="To" text={to} onText={setTo} onEnter={apply} />
       {isEdited && (
         <button type="button" class="primary" onClick={apply}>
           Apply
@@ -100,7 +94,7 @@ function RangeBox(): JSX.Element {
         label="Time zone"
         value={view.utc ? "utc" : "local"}
         options={[
-          ["local", `Local time (${timeZoneText()})`],
+          ["local", `Local time (${timeZoneText(resolved(view.to, nowMs()))})`],
           ["utc", "UTC"],
         ]}
         onChoose={(zone) => {
@@ -113,6 +107,29 @@ function RangeBox(): JSX.Element {
         </span>
       )}
     </>
+  );
+}
+
+function TimeInput(props: {
+  readonly label: string;
+  readonly text: string;
+  readonly onText: (text: string) => void;
+  readonly onEnter: () => void;
+}): JSX.Element {
+  return (
+    <label>
+      <span class="quiet">{props.label}</span>
+      <input
+        value={props.text}
+        spellcheck={false}
+        onInput={(event) => {
+          props.onText(event.currentTarget.value);
+        }}
+        onKeyDown={({ key }) => {
+          if (key === "Enter") props.onEnter();
+        }}
+      />
+    </label>
   );
 }
 

@@ -70,7 +70,7 @@ function Total({ summary: { total, gap, search } }: { readonly summary: Summary 
       <span class="quiet">
         {range
           ? `from ${shortTimeText(range.fromMs, utc).slice(0, 19)} to ${shortTimeText(range.toMs, utc).slice(0, 19)}, ${utc ? "UTC" : "local time"}`
-          : "by relevance"}
+          : "by relevance, without a field for the time"}
       </span>
     </>
   );

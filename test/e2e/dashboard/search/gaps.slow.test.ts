@@ -185,7 +185,7 @@ describe("the search page shows", { timeout }, () => {
     await page.page.getByLabel("Stream, index or pattern").fill("logs");
     await page.page.keyboard.press("Enter");
     await page.settle();
-    expect(await page.text(".notice")).toContain("No master responds");
+    expect(await page.text(".notice")).toContain("No master has sent");
     expect(await page.texts(".field-name .plain")).toEqual([
       "@timestamp",
       "host",

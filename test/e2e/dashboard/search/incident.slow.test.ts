@@ -119,6 +119,9 @@ describe("the search page", { timeout }, () => {
     );
     expect(await page.text("dialog")).toContain("deployed checkout 2.4.0");
     await checkState(page, "context");
+    await page.click("All services");
+    expect(await page.text("dialog header span")).toBe("host.name is web-7");
+    expect(await page.text("dialog")).toMatch(/GET \/pro/);
 
     const shared = await open(
       Object.fromEntries(new URLSearchParams(new URL(page.page.url()).hash.slice(1))),

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 
 import { fieldCompletion, typedWordOf } from "../../../../src/node/page/model/completion.js";
 import { csvRowOf } from "../../../../src/node/page/model/exports.js";
-import { fieldsOf, filterFor } from "../../../../src/node/page/model/fields.js";
+import { fieldsOf, type FieldTypes, filterFor } from "../../../../src/node/page/model/fields.js";
 import {
   entriesOf,
   namesIn,
@@ -13,6 +13,7 @@ import {
 } from "../../../../src/node/page/model/json.js";
 import { barsOf, readTyped } from "../../../../src/node/page/model/times.js";
 import { addressOf, firstView, type View, viewAt } from "../../../../src/node/page/model/view.js";
+import { marks, partsOf } from "../../../../src/node/page/model/text.js";
 
 const numRuns = 300;
 const text = fc.string({ unit: fc.constantFrom(...Array.from("a1 .:\"'\\=+-@;,&#%*(\t\n")) });
@@ -94,15 +95,26 @@ it("a completed name is read back as that field", () => {
 });
 
 it("a filter uses a phrase if some index could lack the exact value", () => {
-  const types = new Map([
-    ["guessed", ["text"]],
-    ["guessed.keyword", ["keyword"]],
-    ["mixed", ["keyword", "text"]],
-    ["mixed.keyword", ["keyword"]],
-  ]);
+  const types: FieldTypes = new Map(
+    Object.entries({
+      guessed: { text: [] },
+      "guessed.keyword": { keyword: [] },
+      mixed: { text: [] },
+      "mixed.keyword": { keyword: ["a"], unmapped: ["b"] },
+    }),
+  );
   const queryFor = (name: string, value: string): unknown =>
     filterFor(fieldsOf(types, ""), name, value)?.slice(1, 3);
   expect(queryFor("guessed", "a")).toEqual(["term", "guessed.keyword"]);
   expect(queryFor("guessed", "a".repeat(257))).toEqual(["match_phrase", "guessed"]);
   expect(queryFor("mixed", "a")).toEqual(["match_phrase", "mixed"]);
+});
+
+it.each([
+  "\u001B[1;31mERROR",
+  "#033[31mERROR\u001B(B",
+  "\u001B]8;;x\u0007ERROR",
+  `\u001B[1;${marks.start}31mERROR${marks.end}`,
+])("the codes of %j are hidden", (line) => {
+  expect(partsOf(line, 100).parts.join("")).toBe("ERROR");
 });
