@@ -11,7 +11,7 @@ import { useView } from "../use-view.js";
 
 interface Props {
   readonly failure: Error;
-  /** What the page lacks because of the failure. */
+  /** Names the part that the page lacks because of the failure. */
   readonly effect?: string;
   readonly advice?: string;
   /** By default, the whole page loads again. */

@@ -220,6 +220,7 @@ describe("the search page", { timeout }, () => {
   it("works by keyboard alone", async () => {
     const page = await open();
     const { keyboard } = page.page;
+    let tab = "Tab";
     const reach = async (name: RegExp, ...keys: readonly string[]): Promise<void> => {
       const focused = (): Promise<string> =>
         page.page.evaluate(
@@ -230,7 +231,7 @@ describe("the search page", { timeout }, () => {
         );
       for (let count = 0; !name.test(await focused()); count++) {
         expect(count, `Tab reaches ${String(name)}`).toBeLessThan(60);
-        await keyboard.press("Tab");
+        await keyboard.press(tab);
       }
       for (const key of keys) await keyboard.press(key);
       await page.settle();
@@ -245,7 +246,10 @@ describe("the search page", { timeout }, () => {
     );
     await reach(/host.name is web-7/, "Enter");
     await expectCounts(page, rangeOn(page), "host.name.keyword:web-7");
+    // The pressed button has disappeared, so the focus is on the lines.
+    tab = "Shift+Tab";
     await reach(/^level$/, "Enter");
+    tab = "Tab";
     await reach(/^\d{4}-/, "Enter");
     await reach(/Show the context/, "Enter");
     expect(await page.text("dialog header")).toContain("host.name is web-7, service.name is ");

@@ -132,9 +132,10 @@ async function longestPausesMs(): Promise<[string, number][]> {
 /** Runs the rounds of an hour without their pauses. Returns the heap after a tenth, and at the end. */
 async function followedHeapMib(): Promise<number[]> {
   const [template] = logLines(0);
+  // The list includes the whole last minute, so current times would change its length.
   const line = (): object => ({
     ...template,
-    "@timestamp": new Date(),
+    "@timestamp": new Date(Date.now() - 600_000),
     message: `${Math.random()}`,
   });
   await store("followed", Array.from({ length: 200 }, line));
