@@ -129,7 +129,10 @@ describe("the release packages", () => {
     const sources = globSync("**/{main,*worker}.ts", { cwd: join(root, "src") });
     const entries = sources.map((path) => `${builtPathOf(path.replace(/\.ts$/, ""))}.js`);
     const others = dist.filter((path) => !entries.includes(path.replace(bundled, ".js")));
-    expect(others.filter((path) => !path.startsWith("dashboard/"))).toEqual([
+    expect(dist).toEqual(
+      expect.arrayContaining(["dashboard/index.html", "search-page/index.html"]),
+    );
+    expect(others.filter((path) => !/^(dashboard|search-page)\//.test(path))).toEqual([
       ...["licenses.txt", "node", "package.json", "proto/api.binpb"],
       ...programs.map((p) => `quidditch-${p}`),
       "run-bundle.js",
