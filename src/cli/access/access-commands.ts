@@ -86,8 +86,8 @@ export const accessCommands: readonly Command[] = [
     operands: ["NAME"],
     flags: ["role", "index", "expires", "overlap"],
     flagTexts: {
-      role: "admin, operator, coordination, node, writer, reader, shipper or metrics (required)",
-      index: `${indexText} (all, or those of the existing token)`,
+      role: "one of the roles above (required)",
+      index: `${indexText} (all)`,
       expires: "time until the token expires, such as 30d (never)",
     },
     summary: "Create an access token, or a new secret for one",
@@ -98,8 +98,7 @@ export const accessCommands: readonly Command[] = [
       ...rolesText,
       "",
       "With --index, a token can use only those indices: shipper adds documents, reader searches",
-      "them, and writer can also change documents and indices. Clients can send the secret as the",
-      "password of any user.",
+      "them, and writer can also change documents and indices. The secret works as a password.",
     ],
     read: (line): NewToken => {
       const role = line.text("role");

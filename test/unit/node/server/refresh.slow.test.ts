@@ -9,7 +9,7 @@ it("waits for silent masters once, and then only after a pause", async () => {
   let nowMs = 0;
   const getFromMaster = vi.fn(() => new Promise(() => undefined));
   const request = { index: "", query: {}, getFromMaster } as unknown as RouteRequest;
-  const deps = { names: { select: () => [] }, clock: { monotonicMs: () => nowMs } };
+  const deps = { view: {}, names: { select: () => [] }, clock: { monotonicMs: () => nowMs } };
   const refresh = (): unknown => refreshRoutes[0]?.respond(request, deps as unknown as RouteDeps);
   await refresh();
   await refresh();
