@@ -33,7 +33,7 @@ const sharedLines: readonly { readonly groups: readonly GroupName[]; readonly te
   { groups: ["state", "import"], text: "Export the state, or import it from the older Go master" },
   { groups: ["plan", "events"], text: "Preview a change with 'plan' alone, or show past changes" },
   { groups: ["cluster", "wal"], text: "Repair masters" },
-  { groups: ["tls", "token"], text: "Manage certificates and tokens" },
+  { groups: ["tls", "token"], text: "Manage access" },
   { groups: ["api", "debug"], text: "Call the HTTP API, or collect diagnostic data" },
 ];
 

@@ -126,7 +126,7 @@ class ShardRestore {
     const { mark, timeMs, docsCount: expected, hasWholeLog } = this.#stored;
     if (this.#cursor.mark.position > mark.position) return true;
     const path = listing.path(pointOf(this.#cursor.mark), pointOf(mark));
-    if (path === undefined) throw this.#damage("does not lead to the mark of the snapshot");
+    if (path === undefined) throw this.#damage("does not lead to the position of the snapshot");
     await this.#replay(path, hasWholeLog && untilMs < timeMs ? untilMs : Infinity);
     if (this.#cursor.mark.position < mark.position) return false;
     const found = this.#job.log.sizes.documentsCount;

@@ -334,7 +334,7 @@ export class Quarantine {
       writeSuspicion(disk, dataDir, suspicion);
     } catch (thrown) {
       const { suspect } = dataPaths(dataDir);
-      const text = `${why}, and ${suspect}, which marks it, cannot be written: do not start this member with this data again. Replace the member with an empty one`;
+      const text = `${why}, and ${suspect}, which records this, cannot be written: do not start this member with this data again. Replace the member with an empty one`;
       return new FatalError(exitCode.dataRefused, text, { reason }, thrown);
     }
     const text = `${why}; after a restart, this member rejoins the cluster with a new identity`;

@@ -137,7 +137,7 @@ describe("a member that finds its own data untrustworthy", () => {
     one.begin(diverged);
     expect(one.fatal[0]?.exit).toBe(exitCode.dataRefused);
     expect(one.fatal[0]?.message).toMatch(
-      /\/data\/suspect, which marks it, cannot be written: do not start/,
+      /\/data\/suspect, which records this, cannot be written: do not start/,
     );
   });
 });
