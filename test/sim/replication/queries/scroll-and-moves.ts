@@ -22,7 +22,9 @@ export async function scrollDuringMoves(scene: Scene): Promise<void> {
     scene.state.indices.get(name)?.shards.map((shard) => primaryOf(shard)?.nodeId) ?? [];
   const last = nodes.at(-1)?.nodeId;
   await exclude(scene, last);
-  await cluster.createIndex(name, 2 * nodes.length, 0);
+  // The last node can keep the most copies of other indices. With fewer shards, the totals could
+  // then be even, and no copy would move.
+  await cluster.createIndex(name, 4 * nodes.length, 0);
   await until(scene, "the index starts", () => cluster.isComplete(name));
   const source = Buffer.from("x");
   const ids = Array.from({ length: documentsCount }, (_, at) => `e${at}`);
