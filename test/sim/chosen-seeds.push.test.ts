@@ -63,6 +63,7 @@ describe("the simulator", () => {
     ["only an outdated copy knows the stopped node of a forced primary", "documents", 652272646],
     ["a move for balance ends a scroll before a drain begins", "documents", 5005],
     ["an excluded node keeps the most copies of other indices", "documents", 217],
+    ["a node was busy, so that a new index does not move for balance", "documents", 51426337],
     ["a replica is removed just after its primary has stopped", "documents", 385147235],
     ["a node deletes a copy while it registers", "system", 542746675],
     ["the disk of a primary is erased right after an adoption", "documents", 889301995],

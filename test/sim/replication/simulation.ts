@@ -37,6 +37,8 @@ import { drawFormatStory, Formats, type FormatStory, requiredOfFormats } from ".
 import { countedIndex } from "./queries/fresh-counts.js";
 import { destination } from "./queries/observed-change.js";
 import { QueryClients, requiredOfQueries } from "./queries/query-clients.js";
+import { scrollDuringMoves } from "./queries/scroll-and-moves.js";
+import { limits } from "../../../src/master/placement/limits.js";
 
 const clientsCount = 4;
 const queryStormMs = 45_000;
@@ -157,6 +159,9 @@ async function simulateQueries(
   let hasEnded = false;
   scene.run("the last queries", () => queries.checkAfterStorm().finally(() => (hasEnded = true)));
   await until(scene, "each kind of query succeeds", () => hasEnded);
+  hasEnded = false;
+  scene.run("the scrolls", () => scrollDuringMoves(scene).finally(() => (hasEnded = true)));
+  await until(scene, "the scrolls end", () => hasEnded, limits.newIndexRestMs + settleMsMax);
   checkHistory(scene.findings, history);
   return scene.outcome(history.length);
 }

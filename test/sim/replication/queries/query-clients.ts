@@ -9,7 +9,6 @@ import { FreshCounts, requiredOfCounts } from "./fresh-counts.js";
 import { ObservedChange } from "./observed-change.js";
 import { runScroll } from "./scrolling.js";
 import { SearchClient } from "./search-client.js";
-import { scrollDuringMoves } from "./scroll-and-moves.js";
 
 const searches = ["search", "multiSearch", "pointInTime"] as const;
 const kinds = ["scroll", "outdated scroll", "delete", "update", "copy", ...searches] as const;
@@ -67,7 +66,6 @@ export class QueryClients {
       while (!(await this.#run(kind, random, false))) await this.#scene.wait(5000);
     }
     for (const reindex of this.#reindexes) await reindex.checkCopies();
-    await scrollDuringMoves(this.#scene);
   }
 
   async #run(kind: Kind, random: Random, skipsConflicts: boolean): Promise<boolean> {

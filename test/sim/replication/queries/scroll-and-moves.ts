@@ -2,6 +2,7 @@
 import { primaryOf } from "../../../../src/common/model/model.js";
 import { RestError } from "../../../../src/common/rest/errors.js";
 import { noFilter } from "../../../../src/common/rest/index-expressions.js";
+import { limits } from "../../../../src/master/placement/limits.js";
 import { itemError } from "../../../../src/node/server/requests/errors.js";
 import { ReadAhead } from "../../../../src/node/server/scrolls/read-ahead.js";
 import { firstPage, nextPage } from "../../../../src/node/server/scrolls/stored-scroll.js";
@@ -32,11 +33,13 @@ export async function scrollDuringMoves(scene: Scene): Promise<void> {
   await routerOf(scene, "export").write(name, writes);
   const error = await scroll(scene, () => exclude(scene, undefined));
   findings.expect(error === undefined, "balance", () => `a move ends a scroll: ${error?.message}`);
-  await until(scene, "the balance moves a copy", () => holders().includes(last));
+  // After a node was busy, a new index stays in place until its load is known.
+  const hasMoved = (): boolean => holders().includes(last);
+  await until(scene, "the balance moves a copy", hasMoved, limits.newIndexRestMs);
   await scroll(scene, () => scene.wait(5000).then(() => exclude(scene, last)));
   // An earlier move can end the scroll at once. Its points stay much longer than this.
   await scene.wait(reader.keepAliveMs / 4);
-  findings.expect(!holders().includes(last), "drain", () => "an exclusion waits for a scroll");
+  findings.expect(!hasMoved(), "drain", () => "an exclusion waits for a scroll");
   await exclude(scene, undefined);
 }
 
@@ -63,8 +66,8 @@ async function scroll(
   return page instanceof RestError ? page : undefined;
 }
 
-async function until(scene: Scene, what: string, holds: () => boolean): Promise<void> {
-  const endMs = scene.nowMs + movesMsMax;
+async function until(scene: Scene, what: string, holds: () => boolean, restMs = 0): Promise<void> {
+  const endMs = scene.nowMs + restMs + movesMsMax;
   while (!holds() && scene.nowMs < endMs) await scene.wait(500);
   scene.findings.expect(holds(), "liveness", () => `waited in vain until ${what}`);
 }
