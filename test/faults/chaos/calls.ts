@@ -16,6 +16,7 @@ import { callTimeoutMs } from "./limits.js";
 import { outcomeOfError, type Outcome } from "./outcome.js";
 import type { Recorder } from "./recorder.js";
 import { transferPrefix } from "./transfers.js";
+import { pagePrefix } from "./page-reader.js";
 
 const markSetting = "index.mark";
 
@@ -80,7 +81,10 @@ export async function readMany(
     }, callTimeoutMs);
     const indices = Object.fromEntries(
       state.indices
-        .filter((index) => !index.index_name.startsWith(transferPrefix))
+        .filter(
+          ({ index_name: name }) =>
+            !name.startsWith(transferPrefix) && !name.startsWith(pagePrefix),
+        )
         .map((index) => [index.index_name, viewOf(index)]),
     );
     const read = { client: 0, calledAt, version: state.version, indices };

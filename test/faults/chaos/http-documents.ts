@@ -28,6 +28,7 @@ import type { Recorder } from "./recorder.js";
 import { isSameShard, replicatedShards, type ShardPlace } from "./shard-routing.js";
 import { Transfers } from "./transfers.js";
 import { createLimitedToken, leakOf } from "./limited-token.js";
+import { PageReader } from "./page-reader.js";
 
 /** Numbers of replicas. With two, a shard survives a second promotion. */
 const indices = { paired: 1, tripled: 2 };
@@ -51,6 +52,7 @@ export class HttpDocuments {
   readonly #deps: HttpDocumentsDeps;
   readonly #random: Random;
   readonly #transfers: Transfers;
+  readonly #pageReader: PageReader;
   readonly #client = new JsonClient(httpTimeoutMs);
   readonly #history: Operation<DocumentCall, DocumentAnswer>[] = [];
   /** The last term and sequence number that a client has seen, by ID. */
@@ -64,6 +66,7 @@ export class HttpDocuments {
     this.#deps = deps;
     this.#random = createRandom(deps.seed);
     this.#transfers = new Transfers(deps.nodes, deps.directory, deps.seed);
+    this.#pageReader = new PageReader(deps.nodes, deps.seed);
   }
 
   /** Responses that no fault explains. */
@@ -82,10 +85,10 @@ export class HttpDocuments {
       if (await createOnce(grpcAddress(member.place), { recorder, name, replicasCount })) continue;
       throw new Error(`the index ${name} was not created`);
     }
-    this.#client.headers = await createLimitedToken(
-      grpcAddress(member.place),
-      Object.keys(indices),
-    );
+    const endpoint = grpcAddress(member.place);
+    const secret = await createLimitedToken(endpoint, "writer", Object.keys(indices));
+    this.#client.headers = { authorization: `Bearer ${secret}` };
+    await this.#pageReader.prepare(endpoint);
     await this.#untilStarted();
   }
 
@@ -100,6 +103,7 @@ export class HttpDocuments {
     await Promise.all([
       ...clients,
       this.#transfers.run(stop),
+      this.#pageReader.run(stop),
       this.#rewrite(stop),
       this.#addCopies(stop),
     ]);
@@ -146,7 +150,8 @@ export class HttpDocuments {
   /** Reads each document once more, kills the nodes, and returns the problems. */
   async check(): Promise<readonly string[]> {
     const [ofTransfers] = await Promise.all([this.#transfers.check(), this.#untilStarted()]);
-    for (const problem of ofTransfers) this.#findings.add(problem);
+    const ofPage = await this.#pageReader.check();
+    for (const problem of [...ofTransfers, ...ofPage]) this.#findings.add(problem);
     let presentCount = 0;
     for (const id of new Set(this.#history.map(({ input }) => input.id))) {
       const call = { action: "read", id, text: "", expected: undefined } as const;
@@ -173,7 +178,7 @@ export class HttpDocuments {
     const counts = results.map((one) => `${String(this.#countOf(one))} ${one ?? "unknown"}`);
     const sealed = `${String(this.#sealedCopiesCount)} copies have sealed segments; ${String(this.#imagesCount)} images`;
     const documents = `documents: ${counts.join(", ")}; ${this.#verdict}; ${sealed}`;
-    return `${documents}\n${this.#transfers.summary()}`;
+    return [documents, this.#transfers.summary(), this.#pageReader.summary()].join("\n");
   }
 
   close(): void {

@@ -2,23 +2,17 @@
 import { runAdmin } from "../../support/admin-program.js";
 import type { JsonClient } from "../../support/node/json-client.js";
 
-/** Returns the headers of a request with the token. */
+/** Returns the secret of a token that is named after its role. */
 export async function createLimitedToken(
   endpoint: string,
+  role: "reader" | "writer",
   indices: readonly string[],
-): Promise<Record<string, string>> {
+): Promise<string> {
   const flags = ["--endpoint", endpoint, ...indices.flatMap((index) => ["--index", index])];
-  const { stdout, stderr } = await runAdmin(
-    "token",
-    "create",
-    "shop",
-    "--role",
-    "writer",
-    ...flags,
-  );
+  const { stdout, stderr } = await runAdmin("token", "create", role, "--role", role, ...flags);
   const secret = /qm_\S+/.exec(stdout)?.[0];
   if (secret === undefined) throw new Error(`no token was created: ${stderr}`);
-  return { authorization: `Bearer ${secret}` };
+  return secret;
 }
 
 /** Returns a finding if the token sees one of the indices that the other clients create. */

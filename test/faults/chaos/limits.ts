@@ -68,6 +68,12 @@ export const fileChangesCountMax = 50;
 /** It is also killed after this many repeated requests. */
 export const retriesCountMax = 4;
 
+/** Lines in each of the two indices that the search page reads. */
+export const pageLinesCount = 300;
+/** A paused node can keep a visit waiting, so the reader then opens the page again. */
+export const visitMsMax = 15_000;
+export const visitPauseMs = 1000;
+
 /** Deadline of one request for the routing, and the wait for a new primary in it. */
 export const routingTimeoutMs = 1000;
 export const promotionPollMs = 5;
