@@ -6,6 +6,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 
+import { chartStyleOf, showChart } from "../../../common/page/chart.js";
 import type { LatencyHistory, LatencySample, NodeTotals } from "../../api/dashboard/responses.js";
 import { number, timeText } from "../format.js";
 import { useList } from "../live.js";
@@ -109,24 +110,12 @@ function Chart({ title, unit, timesMs, first, second }: ChartProps): JSX.Element
   useEffect(() => {
     const element = container.current;
     if (element === null) return undefined;
-    const draw = (): void => {
-      const data = plot.current?.data ?? [[], ...lines.map(() => [])];
-      plot.current?.destroy();
-      plot.current = new uPlot(optionsOf(lines, unit, element), data, element);
-    };
-    draw();
-    const sizes = new ResizeObserver(() => {
-      plot.current?.setSize({ width: element.clientWidth, height: heightPx });
-    });
-    sizes.observe(element);
-    const scheme = matchMedia("(prefers-color-scheme: dark)");
-    scheme.addEventListener("change", draw);
-    return () => {
-      sizes.disconnect();
-      scheme.removeEventListener("change", draw);
-      plot.current?.destroy();
-      plot.current = undefined;
-    };
+    const empty: uPlot.AlignedData = [[], ...lines.map(() => [])];
+    return showChart(
+      element,
+      plot,
+      (data = empty) => new uPlot(optionsOf(lines, unit, element), data, element),
+    );
   }, [names, unit]);
   useEffect(() => {
     // The time axis needs at least two points.
@@ -145,15 +134,7 @@ function Chart({ title, unit, timesMs, first, second }: ChartProps): JSX.Element
 }
 
 function optionsOf(lines: readonly Line[], unit: string, element: HTMLElement): uPlot.Options {
-  const style = getComputedStyle(element);
-  const colour = (name: string): string => style.getPropertyValue(name).trim();
-  const font = `11px ${style.fontFamily}`;
-  const axis = {
-    stroke: colour("--quiet"),
-    grid: { stroke: colour("--line"), width: 1 },
-    ticks: { show: false },
-    font,
-  };
+  const { colour, axis } = chartStyleOf(element);
   return {
     width: element.clientWidth,
     height: heightPx,

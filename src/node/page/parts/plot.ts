@@ -3,6 +3,7 @@ import type { RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 
+import { chartStyleOf, showChart } from "../../../common/page/chart.js";
 import type { Summary } from "../loads.js";
 import { levels } from "../model/levels.js";
 import { timeText } from "../model/times.js";
@@ -25,23 +26,9 @@ export function usePlot(box: RefObject<HTMLElement | null>, summary: Summary | u
     const element = box.current;
     if (!element || !library || !summary || summary.bars.length === 0) return undefined;
     const { default: Chart } = library;
-    const draw = (): void => {
-      plot.current?.destroy();
-      plot.current = new Chart(optionsOf(summary, element, Chart), dataOf(summary), element);
-    };
-    draw();
-    const sizes = new ResizeObserver(() => {
-      plot.current?.setSize({ width: element.clientWidth, height: heightPx });
-    });
-    sizes.observe(element);
-    const scheme = matchMedia("(prefers-color-scheme: dark)");
-    scheme.addEventListener("change", draw);
-    return () => {
-      sizes.disconnect();
-      scheme.removeEventListener("change", draw);
-      plot.current?.destroy();
-      plot.current = undefined;
-    };
+    const create = (): uPlot =>
+      new Chart(optionsOf(summary, element, Chart), dataOf(summary), element);
+    return showChart(element, plot, create);
   }, [summary, library]);
   const count = summary?.bars.length ?? 0;
   const area = (): DOMRect => plot.current?.over.getBoundingClientRect() ?? new DOMRect(0, 0, 1, 1);
@@ -77,13 +64,7 @@ function optionsOf(
   element: HTMLElement,
   { paths: builders }: typeof uPlot,
 ): uPlot.Options {
-  const style = getComputedStyle(element);
-  const colour = (name: string): string => style.getPropertyValue(name).trim();
-  const axis = {
-    stroke: colour("--quiet"),
-    ticks: { show: false },
-    font: `11px ${style.fontFamily}`,
-  };
+  const { colour, axis } = chartStyleOf(element);
   const compact = new Intl.NumberFormat("en-US", { notation: "compact" });
   const paths = builders.bars?.({ size: [0.9, Infinity] });
   return {
@@ -107,7 +88,6 @@ function optionsOf(
       {
         ...axis,
         size: 44,
-        grid: { stroke: colour("--line"), width: 1 },
         incrs: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].flatMap((power) =>
           [1, 2, 5].map((one) => one * 10 ** power),
         ),
