@@ -129,7 +129,7 @@ export const dataNodeKinds: Section<DataNodeKind> = {
   node_intent: {
     severities: ["info"],
     cause:
-      "A data node is [drained, replaced, excluded or marked for a " +
+      "A data node is [drained, replaced, excluded or expected to " +
       "restart](placement.md#stop-a-data-node), so it gets no new copies.",
     remedy: "No action is needed. `quidditch-admin node intents` shows the progress.",
   },

@@ -25,7 +25,7 @@ const forgottenAfterMs: Readonly<Record<NodeIntentKind, number>> = {
 const intentTexts: Readonly<Record<NodeIntentKind, string>> = {
   drain: "drained",
   replace: "being replaced",
-  restart: "marked for a restart",
+  restart: "expected to restart",
   exclude: "excluded",
 };
 

@@ -79,7 +79,7 @@ export const intentWords: Readonly<Record<Intent["kind"], string>> = {
   drain: "being emptied",
   replace: "being replaced",
   exclude: "receives no more copies",
-  restart: "marked for a restart",
+  restart: "expected to restart",
 };
 
 function IntentText(props: { readonly intent: Intent; readonly nowMs: number }): JSX.Element {

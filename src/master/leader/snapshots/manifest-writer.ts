@@ -37,7 +37,7 @@ export class ManifestWriter {
     this.task = new BackgroundTask(parts.context, `write the manifest of ${run.job.name}`);
   }
 
-  /** Returns undefined if the manifest is no longer wanted. */
+  /** Returns undefined if the manifest is no longer needed. */
   async write(marksOf: () => Marks, isWanted: () => boolean): Promise<SnapshotSummary | undefined> {
     const { context, link, catalog, chains } = this.#parts;
     // The replaced chains must reach the last mark, or no snapshot covers the moments before it.

@@ -244,7 +244,7 @@ export const shardReportCommands: CommandTable<
     apply: inEpoch((draft, { items }) =>
       doneItems(items.map((item) => updateNoPlace(draft, item))),
     ),
-    since: introducedBy("noPlace", "marking a copy as unallocatable"),
+    since: introducedBy("noPlace", "recording that no node can take a copy"),
   },
   "shard.retry": {
     codec: { shards: list(shardRefCodec) },

@@ -1,5 +1,5 @@
 /**
- * `/_dangling`: shards on data nodes that the cluster state neither lists nor marks for deletion.
+ * `/_dangling`: shards on data nodes that the cluster state neither lists nor plans to delete.
  * After a cluster was replaced, these can be all shards of the old one. Clients can adopt them as
  * an index or delete them. If its copies have no stored record, an adopted index has the default
  * settings, and as many shards as the nodes report.
@@ -29,7 +29,7 @@ import {
 export const danglingRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_dangling"],
-    summary: "Shards on data nodes that the cluster state neither lists nor marks for deletion",
+    summary: "Shards on data nodes that the cluster state neither lists nor plans to delete",
     response: responseBody(
       "DanglingShards",
       object({
