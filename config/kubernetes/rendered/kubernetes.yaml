@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -28,7 +28,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 ---
 # Source: quidditch-master/templates/account.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -38,7 +38,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 rules:
   # What people see and change with kubectl, and what happened to it.
   - apiGroups: [quidditch.io]
@@ -78,7 +78,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -97,7 +97,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/component: api
 spec:
   selector:
@@ -120,7 +120,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 spec:
   replicas: 3
   # The old masters stay until new ones are ready: when the state's objects were deleted, only they
@@ -173,7 +173,7 @@ spec:
               quidditch.io/control-plane: k8s
       containers:
         - name: master
-          image: quidditch-master:0.7.0
+          image: quidditch-master:0.8.0
           imagePullPolicy: IfNotPresent
           ports:
             - name: grpc

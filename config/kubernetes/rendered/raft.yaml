@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 spec:
   # The others are a quorum from 3 masters on.
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: v1
@@ -39,7 +39,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 data:
   QUIDDITCH_PEERS: quidditch-master-0.quidditch-master-raft:9300,quidditch-master-1.quidditch-master-raft:9300,quidditch-master-2.quidditch-master-raft:9300
   QUIDDITCH_JOIN: "false"
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 rules:
   # What people see and change with kubectl, and what happened to it.
   - apiGroups: [quidditch.io]
@@ -81,7 +81,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -99,7 +99,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -122,7 +122,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/component: api
 spec:
   selector:
@@ -145,7 +145,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
 spec:
   replicas: 3
   serviceName: quidditch-master-raft
@@ -198,7 +198,7 @@ spec:
               quidditch.io/control-plane: raft
       containers:
         - name: master
-          image: quidditch-master:0.7.0
+          image: quidditch-master:0.8.0
           imagePullPolicy: IfNotPresent
           ports:
             - name: grpc

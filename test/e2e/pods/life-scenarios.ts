@@ -54,7 +54,7 @@ async function upgradeFrom(chart: string, mode: "raft" | "k8s"): Promise<Observe
   await createIndexObject("earlier");
   const uuid = await kubectl("get qidx/earlier -o jsonpath={.status.uuid}");
   await whileConnected({}, async () => {
-    await follow("image.tag=0.7.0");
+    await follow("image.tag=0.8.0");
     await untilMasters(mode, 3);
     assert.match(await admin("member list"), /upgrade is not finished/);
     await follow("controlPlane.finishUpgrade=");
