@@ -1,6 +1,6 @@
 # Written by test/e2e/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/raft.yaml
-# sha256 of the chart: 8c6c71e7e79e6859f9db99aded9ffa82c2c04b9637d9941132590b6320959398
+# sha256 of the chart: f0739048c1302ee8586df439d58c64c4b400d9aab2961d69937238cfe1030ac8
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: policy/v1
