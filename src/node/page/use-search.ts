@@ -48,10 +48,12 @@ export function useSearch({ view, round, change }: Controls): Results {
 
   // Each round replaces the first page. So a late line appears in its place, and memory stays flat.
   const isIdle = !types.isBusy && !page.isBusy && !summary.isBusy;
+  // A new index gets its fields only with its first line.
+  const hasFields = fields !== undefined && fields.all.size > 0;
   useEffect(() => {
     if (!follow || !isIdle) return undefined;
     const timer = setTimeout(() => {
-      if (types.failure || tick % roundsPerMappingCount === roundsPerMappingCount - 1)
+      if (types.failure || !hasFields || tick % roundsPerMappingCount === roundsPerMappingCount - 1)
         types.retry();
       setTick(tick + 1);
     }, followMs);
@@ -59,7 +61,7 @@ export function useSearch({ view, round, change }: Controls): Results {
       clearTimeout(timer);
     };
   }, [follow, isIdle, tick]);
-  const hasNoTime = fields !== undefined && fields.time === undefined;
+  const hasNoTime = hasFields && fields.time === undefined;
   useEffect(() => {
     if (!follow) return undefined;
     const stop = (): void => {
@@ -85,7 +87,8 @@ function useFirstPage(search: Search | undefined, subject: string, follow: boole
     const page = await (follow
       ? loadFollowed(one, signal)
       : loadPage(one, { size: firstLinesCount }, signal));
-    if (earlier !== undefined && follow && !isFollowing.current) return earlier;
+    const hasStopped = follow && !isFollowing.current;
+    if (hasStopped && earlier !== undefined && earlier.lines.length > 0) return earlier;
     shown.current = { subject, page };
     return page;
   });

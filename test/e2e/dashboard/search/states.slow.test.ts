@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { timeout, useSetup } from "./setup.js";
 
-const { open, store } = useSetup(1);
+const { open, call, store } = useSetup(1);
 const patience = { timeout: 45_000 };
 
 function linesOf(count: number, agoMs: number, message = "usual"): object[] {
@@ -27,6 +27,19 @@ describe("while it follows, the search page", { timeout }, () => {
       .toContain("1 match with a time in the future");
     await store("busy-1", linesOf(800, 0));
     await expect.poll(() => page.text(".notice"), patience).toContain("over 1,000 lines");
+  });
+
+  it.each([
+    ["a time", linesOf(1, 0, "first"), "true"],
+    ["no time", [{ message: "first" }], null],
+  ])("waits for the first line of an empty index, which has %s", async (_, lines, follow) => {
+    const index = `empty-${String(follow)}`;
+    await call(`PUT /${index}`);
+    const page = await open({ index, follow: "true" });
+    expect(page.part("follow")).toBe("true");
+    await store(index, lines);
+    await expect.poll(() => page.texts(".line .message"), patience).toEqual(["first"]);
+    await expect.poll(() => page.part("follow"), patience).toBe(follow);
   });
 
   it("keeps its lines after a failed round, and stops when one is opened", async () => {
