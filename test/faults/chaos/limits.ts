@@ -70,9 +70,10 @@ export const retriesCountMax = 4;
 
 /** Lines in each of the two indices that the search page reads. */
 export const pageLinesCount = 300;
-/** A paused node can keep a visit waiting, so the reader then opens the page again. */
-export const visitMsMax = 15_000;
-export const visitPauseMs = 1000;
+/** The lines and the histogram each wait 8 s for a missing shard, so several visits overlap. */
+export const visitorsCount = 2;
+export const visitMsMax = 40_000;
+export const visitPauseMs = 4000;
 
 /** Deadline of one request for the routing, and the wait for a new primary in it. */
 export const routingTimeoutMs = 1000;

@@ -11,7 +11,7 @@ import { jsonLines, send } from "../../support/node/http-requests.js";
 import { eventually } from "../../support/processes.js";
 import type { ChaosDataNodes } from "./data-nodes.js";
 import { createLimitedToken } from "./limited-token.js";
-import { healWithinMs, pageLinesCount, visitMsMax, visitPauseMs } from "./limits.js";
+import { healWithinMs, pageLinesCount, visitMsMax, visitorsCount, visitPauseMs } from "./limits.js";
 
 /** The history of the masters omits these indices. */
 export const pagePrefix = "page-";
@@ -72,10 +72,13 @@ export class PageReader {
   }
 
   async run(stop: AbortSignal): Promise<void> {
-    while (!stop.aborted) {
-      this.#judge(await this.#visit(AbortSignal.any([stop, AbortSignal.timeout(visitMsMax)])));
-      await wait(visitPauseMs);
-    }
+    const repeat = async (): Promise<void> => {
+      while (!stop.aborted) {
+        this.#judge(await this.#visit(AbortSignal.any([stop, AbortSignal.timeout(visitMsMax)])));
+        await wait(visitPauseMs);
+      }
+    };
+    await Promise.all(Array.from({ length: visitorsCount }, repeat));
   }
 
   /** Without faults, the page must show all lines again. Returns the problems. */

@@ -21,7 +21,7 @@ async function visit(
   token: string,
   signal: AbortSignal,
 ): Promise<Seen | undefined> {
-  const page = await browser.newPage();
+  const page = await browser.newPage({ reducedMotion: "reduce" });
   const close = (): void => void page.close().catch(() => undefined);
   signal.addEventListener("abort", close);
   const complaints: string[] = [];
@@ -29,6 +29,8 @@ async function visit(
   try {
     await page.addInitScript((secret) => {
       sessionStorage.setItem("quidditch-token", secret);
+      // The waits check each frame. At the usual rate, that would take a core from the cluster.
+      window.requestAnimationFrame = (callback) => window.setTimeout(callback, 50);
     }, token);
     const hasOpened = await page.goto(address).then(
       () => page.locator("main").count(),
