@@ -67,6 +67,7 @@ describe("the simulator", () => {
     ["a replica is removed just after its primary has stopped", "documents", 385147235],
     ["a node deletes a copy while it registers", "system", 542746675],
     ["the disk of a primary is erased right after an adoption", "documents", 889301995],
+    ["a delayed write arrives in a folder that a sweep found empty", "snapshots", 786491428],
     ["two changes by query start within 3 ms", "snapshots", 12432105],
     ["dozens of calls for one document wait for a failover", "snapshots", 12432038],
     ["a backup has an index that will get disk format 2 with its first copy", "documents", 3156],

@@ -65,8 +65,16 @@ export class Sweeper {
   /** Deletes interrupted snapshots, and sweeps. Returns the number of deleted objects. */
   async cleanUp(): Promise<number> {
     await this.#context.until(() => this.#isQuiet(), limits.readyWaitMs);
+    await this.#recheckEmptyFolders();
     // A finished snapshot without a head is damaged. The operator may be able to repair it.
     return await this.#markAndSweep((id) => !this.#finishedIds().includes(id));
+  }
+
+  /** A delayed write can arrive after the deletion of its folder. */
+  async #recheckEmptyFolders(): Promise<void> {
+    await inParallel([...this.#emptyFolders], async (folder) => {
+      if ((await this.#link.list(folder, "deep")).length > 0) this.#emptyFolders.delete(folder);
+    });
   }
 
   /** No anchor runs during a listing, and that of a former leader is listed after this time. */
