@@ -1,4 +1,4 @@
-/** What the charts of both pages share. The caller loads uPlot. */
+/** Styles and resizes the charts of both pages. The caller loads uPlot. */
 import type uPlot from "uplot";
 
 export interface ChartStyle {
