@@ -30,6 +30,7 @@ export class Sweeper {
   readonly #hasRunningAnchor: () => boolean;
   /** A bucket with versions still lists a folder that has only delete markers. */
   readonly #emptyFolders = new Set<string>();
+  #recheckAtMs = 0;
   #listingsCount = 0;
   #sweptAtMs = 0;
   /** Time of the next routine sweep, which removes unfinished bases and old markers. */
@@ -65,16 +66,19 @@ export class Sweeper {
   /** Deletes interrupted snapshots, and sweeps. Returns the number of deleted objects. */
   async cleanUp(): Promise<number> {
     await this.#context.until(() => this.#isQuiet(), limits.readyWaitMs);
-    await this.#recheckEmptyFolders();
+    this.#recheckAtMs = 0;
     // A finished snapshot without a head is damaged. The operator may be able to repair it.
     return await this.#markAndSweep((id) => !this.#finishedIds().includes(id));
   }
 
   /** A delayed write can arrive after the deletion of its folder. */
   async #recheckEmptyFolders(): Promise<void> {
+    const nowMs = this.#context.clusterMs();
+    if (nowMs < this.#recheckAtMs) return;
     await inParallel([...this.#emptyFolders], async (folder) => {
       if ((await this.#link.list(folder, "deep")).length > 0) this.#emptyFolders.delete(folder);
     });
+    this.#recheckAtMs = nowMs + this.#context.tuning.sweepIntervalMs;
   }
 
   /** No anchor runs during a listing, and that of a former leader is listed after this time. */
@@ -83,6 +87,7 @@ export class Sweeper {
   }
 
   async #markAndSweep(mayDelete: (interruptedId: string) => boolean): Promise<number> {
+    await this.#recheckEmptyFolders();
     const input = await this.#list();
     const ids = interruptedIds(input).filter(mayDelete);
     await this.#catalog.writeMarkers(ids);

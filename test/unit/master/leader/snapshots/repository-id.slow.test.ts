@@ -111,7 +111,8 @@ it("needs one request to a bucket for each written shard and interval, and two f
   expect(site.requests.length - ofChains.length).toBeLessThanOrEqual(2 * 2 * minutesCount);
 });
 
-it("deletes a folder only once if a bucket with versions keeps listing it", async () => {
+/** Returns folders that the leader has found empty, and that the store keeps listing. */
+async function emptyFolders(): Promise<string[]> {
   await site.delete(await site.take("old"));
   const folders = new Set(
     site.keys("/chains/").map((key) => key.replace(/(chains\/[^/]+\/).*/, "$1")),
@@ -123,9 +124,32 @@ it("deletes a folder only once if a bucket with versions keeps listing it", asyn
       : list(request, signal);
   await site.wait(10_000);
   await site.run(site.leader.cleanUp(backups.name));
+  return [...folders];
+}
+
+it("deletes a folder only once if a bucket with versions keeps listing it", async () => {
+  const folders = await emptyFolders();
+  const actions = (): string[] =>
+    site.requests.filter(({ key }) => folders.includes(key)).map(({ action }) => action);
   site.requests.length = 0;
+  await site.delete(await site.take("new"));
+  await site.wait(10_000);
+  expect(site.requests.some(({ key }) => key.endsWith("/chains/"))).toBe(true);
+  expect(actions()).toEqual([]);
   await site.run(site.leader.cleanUp(backups.name));
-  expect(site.requests.filter(({ key }) => /chains\/./.test(key))).toEqual([]);
+  expect(actions()).toEqual(folders.map(() => "list"));
+});
+
+it.each([
+  ["a cleanup", () => site.run(site.leader.cleanUp(backups.name))],
+  ["the routine sweep", () => site.wait(130_000)],
+])("removes a delayed write into an empty folder with %s", async (_, sweep) => {
+  site.changeLeader({ sweepIntervalMs: 60_000 });
+  await site.wait(5000);
+  const key = `${(await emptyFolders())[0] ?? expect.unreachable()}late`;
+  site.store.objects.set(key, Buffer.from("late"));
+  await sweep();
+  expect(site.keys(key)).toEqual([]);
 });
 
 it("answers the leader before its deadline if the store hangs", async () => {
