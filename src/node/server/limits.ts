@@ -64,6 +64,10 @@ export const heldBytesMax: number = 256 * 2 ** 20;
 /** Further memory for small requests, so that large ones cannot block them. */
 export const reservedHeldBytes: number = 16 * 2 ** 20;
 export const smallRequestBytesMax = 65_536;
+/** Above this resident memory, a large request runs only if it is nearly alone. */
+export const fullResidentBytesMin: number = 864 * 2 ** 20;
+/** Growth of the large requests after which the resident memory is read again. */
+export const unmeasuredBytesMax: number = 2 ** 20;
 /** Estimates of the memory for a request, a write or hit, a searched shard, and a token of JSON. */
 export const requestBytes = 16_384;
 export const itemBytes = 800;

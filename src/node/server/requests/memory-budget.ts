@@ -1,6 +1,11 @@
 /** Limits the memory of all running requests together, on both ports. */
 import { RestError } from "../../../common/rest/errors.js";
-import { reservedHeldBytes, smallRequestBytesMax } from "../limits.js";
+import {
+  fullResidentBytesMin,
+  reservedHeldBytes,
+  smallRequestBytesMax,
+  unmeasuredBytesMax,
+} from "../limits.js";
 import { ownSizing } from "../sizing.js";
 
 /** Counts more bytes as used, or fewer if the number is negative. @throws RestError with status 429 */
@@ -18,7 +23,15 @@ export interface Lease {
 export class MemoryBudget {
   readonly #bytesMax = ownSizing().heldBytesMax;
   readonly #requestBytesMax = ownSizing().requestBytesMax;
+  readonly #residentBytesMax = ownSizing().share * fullResidentBytesMin;
+  readonly #readResidentBytes: () => number;
   #heldBytes = 0;
+  /** Added by large requests since the node last had space. */
+  #unmeasuredBytes = 0;
+
+  constructor(readResidentBytes: () => number = () => 0) {
+    this.#readResidentBytes = readResidentBytes;
+  }
 
   get heldBytes(): number {
     return this.#heldBytes;
@@ -37,8 +50,8 @@ export class MemoryBudget {
       hold: (bytes) => {
         if (bytes > 0 && ownBytes + bytes > this.#requestBytesMax)
           throw exceedsMemory("request", this.#requestBytesMax);
-        if (isReleased || (bytes > 0 && !this.#hasSpace(bytes, ownBytes)))
-          throw overloaded(this.#bytesMax);
+        if (isReleased) throw overloaded(this.#bytesMax);
+        if (bytes > 0) this.#requireSpace(bytes, ownBytes);
         force(bytes);
       },
       release: () => {
@@ -58,16 +71,32 @@ export class MemoryBudget {
   }
 
   /** Small requests have a reserve. A large one that runs nearly alone has only its own limits. */
-  #hasSpace(bytes: number, ownBytes: number): boolean {
+  #requireSpace(bytes: number, ownBytes: number): void {
+    if (this.#heldBytes - ownBytes <= reservedHeldBytes) return;
     const isSmall = ownBytes + bytes <= smallRequestBytesMax;
     const bytesMax = this.#bytesMax + (isSmall ? reservedHeldBytes : 0);
-    return this.#heldBytes + bytes <= bytesMax || this.#heldBytes - ownBytes <= reservedHeldBytes;
+    if (this.#heldBytes + bytes > bytesMax) throw overloaded(this.#bytesMax);
+    if (!isSmall) this.#requireResidentSpace(bytes);
+  }
+
+  /** After large requests, the heaps and the allocator keep memory that no lease counts. */
+  #requireResidentSpace(bytes: number): void {
+    this.#unmeasuredBytes += bytes;
+    if (this.#unmeasuredBytes <= unmeasuredBytesMax) return;
+    if (this.#readResidentBytes() + bytes > this.#residentBytesMax)
+      throw rejected(
+        "the memory of this node is nearly full, and other large requests are running",
+      );
+    this.#unmeasuredBytes = 0;
   }
 }
 
 function overloaded(bytesMax: number): RestError {
-  const text = `the running requests of this node exceed ${bytesMax} bytes; wait, and repeat this one`;
-  return new RestError(429, "rejected_execution_exception", text);
+  return rejected(`the running requests of this node exceed ${bytesMax} bytes`);
+}
+
+function rejected(reason: string): RestError {
+  return new RestError(429, "rejected_execution_exception", `${reason}; wait, and repeat this one`);
 }
 
 /** Status 429 keeps a shipper from dropping its data before the operator has acted. */

@@ -6,7 +6,13 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { filtered } from "../../../../src/common/rest/filter-path.js";
 import { payloadOf, withItems } from "../../../../src/node/server/http/responses.js";
-import { heldBytesMax, smallRequestBytesMax } from "../../../../src/node/server/limits.js";
+import {
+  fullResidentBytesMin,
+  heldBytesMax,
+  reservedHeldBytes,
+  smallRequestBytesMax,
+  unmeasuredBytesMax,
+} from "../../../../src/node/server/limits.js";
 import { MemoryBudget } from "../../../../src/node/server/requests/memory-budget.js";
 import { newDocumentId } from "../../../../src/node/server/requests/writes.js";
 import { useResources } from "../../../../src/node/server/sizing.js";
@@ -37,6 +43,34 @@ describe("the memory of requests", () => {
     expect(() => {
       hold(1);
     }).toThrow("give the node 1 GiB");
+  });
+
+  it.each([
+    [1, 2 ** 12],
+    [1, 2 ** 22],
+    [8, 2 ** 22],
+  ])("stops growing when a node of %d GiB is nearly full, in steps of %d bytes", (gibs, step) => {
+    useResources({ memoryBytes: gibs * 2 ** 30, threadsCount: 2 });
+    onTestFinished(() => {
+      useResources({ memoryBytes: 2 ** 30, threadsCount: 2 });
+    });
+    const spaceBytes = 4 * reservedHeldBytes;
+    let keptBytes = gibs * fullResidentBytesMin - spaceBytes;
+    const budget: MemoryBudget = new MemoryBudget(() => keptBytes + budget.heldBytes);
+    const [first, second] = [budget.lease(), budget.lease()];
+    first.hold(2 * reservedHeldBytes);
+    expect(() => {
+      for (;;) second.hold(step);
+    }).toThrow("nearly full");
+    expect(Math.abs(budget.heldBytes - spaceBytes)).toBeLessThanOrEqual(unmeasuredBytesMax);
+
+    budget.lease().hold(smallRequestBytesMax);
+    keptBytes -= spaceBytes;
+    second.hold(step);
+    keptBytes += 2 * spaceBytes;
+    second.release();
+    first.hold(heldBytesMax);
+    expect(budget.heldBytes).toBe(2 * reservedHeldBytes + smallRequestBytesMax + heldBytesMax);
   });
 
   it("counts nothing for a request that has ended", () => {
