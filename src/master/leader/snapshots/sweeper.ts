@@ -30,6 +30,7 @@ export class Sweeper {
   readonly #hasRunningAnchor: () => boolean;
   /** A bucket with versions still lists a folder that has only delete markers. */
   readonly #emptyFolders = new Set<string>();
+  /** A delayed write can arrive in such a folder, so they are forgotten at this time. */
   #recheckAtMs = 0;
   #listingsCount = 0;
   #sweptAtMs = 0;
@@ -71,33 +72,27 @@ export class Sweeper {
     return await this.#markAndSweep((id) => !this.#finishedIds().includes(id));
   }
 
-  /** A delayed write can arrive after the deletion of its folder. */
-  async #recheckEmptyFolders(): Promise<void> {
-    const nowMs = this.#context.clusterMs();
-    if (nowMs < this.#recheckAtMs) return;
-    await inParallel([...this.#emptyFolders], async (folder) => {
-      if ((await this.#link.list(folder, "deep")).length > 0) this.#emptyFolders.delete(folder);
-    });
-    this.#recheckAtMs = nowMs + this.#context.tuning.sweepIntervalMs;
-  }
-
   /** No anchor runs during a listing, and that of a former leader is listed after this time. */
   #isOverAnchor(id: string): boolean {
     return isAnchor({ id }) && this.#context.monotonicMs() >= this.#awaited.untilMs;
   }
 
   async #markAndSweep(mayDelete: (interruptedId: string) => boolean): Promise<number> {
-    await this.#recheckEmptyFolders();
     const input = await this.#list();
     const ids = interruptedIds(input).filter(mayDelete);
     await this.#catalog.writeMarkers(ids);
     return await this.#sweep(ids.length === 0 ? input : await this.#list());
   }
 
+  /** Must start without a pause after {@link step}, so that no snapshot begins before it. */
   async #list(): Promise<SweepInput> {
     this.#requireQuiet();
     const times = this.#times();
     const { clusterUuid } = this.#catalog;
+    if (times.nowMs >= this.#recheckAtMs) {
+      this.#emptyFolders.clear();
+      this.#recheckAtMs = times.nowMs + this.#context.tuning.sweepIntervalMs;
+    }
     this.#listingsCount += 1;
     try {
       const chainFolders = await this.#foldersIn(chainsFolder(clusterUuid));

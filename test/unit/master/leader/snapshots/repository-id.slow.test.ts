@@ -5,6 +5,7 @@ import { featureVersionMax } from "../../../../../src/master/state/versions.js";
 import { backups, SnapshotCluster } from "../../../../support/repository/snapshot-cluster.js";
 import { unseal } from "../../../../../src/common/repository/sealing.js";
 import { MemoryStore } from "../../../../support/repository/memory-store.js";
+import { pause } from "../../../../../src/common/host/pause.js";
 
 let site: SnapshotCluster;
 beforeEach(async () => {
@@ -150,6 +151,24 @@ it.each([
   site.store.objects.set(key, Buffer.from("late"));
   await sweep();
   expect(site.keys(key)).toEqual([]);
+});
+
+it("frees space while snapshots keep waiting in a queue", async () => {
+  const old = await site.take("old");
+  await site.delete(old);
+  const before = site.keys(old.id);
+  const list = site.store.list.bind(site.store);
+  site.store.list = async (request, signal) => {
+    await pause(site.cluster.clock, 100, signal);
+    return list(request, signal);
+  };
+  const isFreed = (): boolean => before.some((key) => !site.store.objects.has(key));
+  const untilMs = site.cluster.clock.monotonicMs() + 20_000;
+  for (let count = 0; !isFreed() && site.cluster.clock.monotonicMs() < untilMs;) {
+    while (site.state.snapshotJobs.size < 3) await site.begin(`s${count++}`);
+    await site.wait(50);
+  }
+  expect(isFreed()).toBe(true);
 });
 
 it("answers the leader before its deadline if the store hangs", async () => {
