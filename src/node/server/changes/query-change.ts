@@ -13,7 +13,7 @@ import { itemBytes, largeTextLength } from "../limits.js";
 import type { FoundHit } from "../requests/best-hits.js";
 import { itemError } from "../requests/errors.js";
 import { type CreateIndex, isStreamName, type SearchedIndex } from "../requests/index-names.js";
-import type { Hold, Lease, MemoryBudget } from "../requests/memory-budget.js";
+import { type Lease, type MemoryBudget, partOf } from "../requests/memory-budget.js";
 import type { Found } from "../requests/searches.js";
 import { runSliced } from "../requests/sliced.js";
 import { applyWrites, type Write, type WriteDeps } from "../requests/writes.js";
@@ -76,6 +76,7 @@ export class QueryChange {
   readonly #deps: ChangeDeps;
   readonly #change: Change;
   readonly #progress: ChangeProgress;
+  readonly #lease: Lease;
   #target: IndexView | undefined;
   /** The name of `#target`, or of its data stream, which can roll over during the change. */
   #targetName: string | undefined;
@@ -86,6 +87,7 @@ export class QueryChange {
     this.#deps = deps;
     this.#change = change;
     this.#progress = new ChangeProgress(change.skipsConflicts);
+    this.#lease = deps.budget.lease();
   }
 
   get status(): ChangeStatus {
@@ -99,11 +101,11 @@ export class QueryChange {
 
   /** @throws RestError or MasterError, but only before the first write. */
   async run(signal: AbortSignal): Promise<ChangeResponse> {
-    const { clock, budget, view } = this.#deps;
+    const { clock, view } = this.#deps;
     const startMs = clock.monotonicMs();
     const explained = explainerOfMoves(view, this.#change.indices);
     try {
-      await budget.holding((hold) => this.#scroll(hold, signal));
+      await this.#scroll(signal).finally(this.#lease.release);
       if (signal.reason instanceof RestError) throw signal.reason;
     } catch (error) {
       if (!this.#isStarted) throw error;
@@ -132,10 +134,10 @@ export class QueryChange {
     );
   }
 
-  async #scroll(hold: Hold, signal: AbortSignal): Promise<void> {
+  async #scroll(signal: AbortSignal): Promise<void> {
     const { indices, search, effect, keepAliveMs, owner, heldBytes } = this.#change;
     const { clock } = this.#deps;
-    hold(heldBytes);
+    this.#lease.hold(heldBytes);
     const request = {
       ...search,
       includesSources: effect.kind !== "delete",
@@ -181,7 +183,7 @@ export class QueryChange {
   /** Repeats a later page that an overloaded node has rejected. The caller releases the lease. */
   async #read(scroll: Scroll, signal: AbortSignal): Promise<Found & { readonly lease: Lease }> {
     for (let retriesCount = 0; ; retriesCount += 1) {
-      const lease = this.#deps.budget.lease();
+      const lease = partOf(this.#lease);
       try {
         return { ...(await scroll.next(lease.hold)), lease };
       } catch (error) {

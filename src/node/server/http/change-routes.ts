@@ -58,6 +58,8 @@ async function respond(
       started.resolve(undefined);
     },
   });
+  // From here on, the change counts these bytes.
+  hold(-heldBytes);
   const task = deps.tasks.start({
     ...titleOf(options),
     owner: deps.taskOwner,

@@ -91,6 +91,28 @@ export class MemoryBudget {
   }
 }
 
+/** For memory that a request frees early. A second lease would count as another request. */
+export function partOf(whole: Lease): Lease {
+  let partBytes = 0;
+  let isReleased = false;
+  return {
+    hold: (bytes) => {
+      if (isReleased) throw rejected("this part of the request has ended");
+      whole.hold(bytes);
+      partBytes += bytes;
+    },
+    force: (bytes) => {
+      if (isReleased) return;
+      whole.force(bytes);
+      partBytes += bytes;
+    },
+    release: () => {
+      if (!isReleased) whole.force(-partBytes);
+      isReleased = true;
+    },
+  };
+}
+
 function overloaded(bytesMax: number): RestError {
   return rejected(`the running requests of this node exceed ${bytesMax} bytes`);
 }

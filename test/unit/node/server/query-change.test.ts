@@ -16,6 +16,11 @@ import { IndexNames } from "../../../../src/node/server/requests/index-names.js"
 import { MemoryBudget } from "../../../../src/node/server/requests/memory-budget.js";
 import { memoryPointsOf } from "../../../support/node-library/memory-points.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
+import {
+  fullResidentBytesMin,
+  heldBytesMax,
+  reservedHeldBytes,
+} from "../../../../src/node/server/limits.js";
 
 const overload: Failure = { result: "unavailable", reason: "busy", isOverloaded: true };
 const deleted: Outcome = { result: "deleted", sequence: 9, term: 1, version: 2 };
@@ -39,6 +44,7 @@ async function deleteAll(
   afterFirstBatch?: (faults: Faults) => unknown,
   size = 1,
   writeSizes: number[] = [],
+  { heldBytes, residentBytes } = { heldBytes: 100, residentBytes: 0 },
 ): Promise<ChangeResponse> {
   const documents = Array.from({ length: 3 * size }, (_, sequence) => {
     return { id: String(sequence), sequence, term: 1, version: 1, body: Buffer.from("{}") };
@@ -65,7 +71,8 @@ async function deleteAll(
   };
   const barrier: Partial<ChangeDeps["barrier"]> = { untilCurrent: () => Promise.resolve(true) };
   const node = { router, view, barrier } as ChangeDeps;
-  const deps = { ...node, clock, budget: new MemoryBudget(), names: new IndexNames(node) };
+  const budget = new MemoryBudget(() => residentBytes);
+  const deps = { ...node, clock, budget, names: new IndexNames(node) };
   const response = new QueryChange(deps, {
     effect: { kind: "delete" },
     indices: [{ index, filter: noFilter }],
@@ -75,7 +82,7 @@ async function deleteAll(
     documentsPerSec: size,
     keepAliveMs: 300_000,
     owner: "ann",
-    heldBytes: 100,
+    heldBytes,
   }).run(faults.aborter.signal);
   await clock.advance(500);
   afterFirstBatch?.(faults);
@@ -103,6 +110,13 @@ describe("a change by query", () => {
       writes.push(overload, overload);
     });
     expect(response).toMatchObject({ deleted: 3, retries: { search: 1, bulk: 2 }, failures: [] });
+  });
+
+  it.each([
+    ["its budget", { heldBytes: heldBytesMax, residentBytes: 0 }],
+    ["its memory", { heldBytes: 2 * reservedHeldBytes, residentBytes: fullResidentBytesMin }],
+  ])("runs alone on a node, even if it fills %s", async (_, memory) => {
+    expect(await deleteAll(undefined, 1500, [], memory)).toMatchObject({ deleted: 4500 });
   });
 
   const overloads = new Array<Failure>(retriesCountMax + 1).fill(overload);
