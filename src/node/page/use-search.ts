@@ -48,12 +48,21 @@ export function useSearch({ view, round, change }: Controls): Results {
 
   // Each round replaces the first page. So a late line appears in its place, and memory stays flat.
   const isIdle = !types.isBusy && !page.isBusy && !summary.isBusy;
-  // A new index gets its fields only with its first line.
-  const hasFields = fields !== undefined && fields.all.size > 0;
+  // A new index gets its field for the time only with its first line.
+  const hasTime = fields?.time !== undefined;
+  const timelessRoundsCount = useRef(0);
   useEffect(() => {
+    if (!follow) timelessRoundsCount.current = 0;
     if (!follow || !isIdle) return undefined;
     const timer = setTimeout(() => {
-      if (types.failure || !hasFields || tick % roundsPerMappingCount === roundsPerMappingCount - 1)
+      const isTimeless = !hasTime && !types.failure && (page.value?.lines.length ?? 0) > 0;
+      timelessRoundsCount.current = isTimeless ? timelessRoundsCount.current + 1 : 0;
+      // In the first such round, the fields can be older than the line.
+      if (timelessRoundsCount.current > 1) {
+        change({ follow: false }, "replace");
+        return;
+      }
+      if (types.failure || !hasTime || tick % roundsPerMappingCount === roundsPerMappingCount - 1)
         types.retry();
       setTick(tick + 1);
     }, followMs);
@@ -61,19 +70,17 @@ export function useSearch({ view, round, change }: Controls): Results {
       clearTimeout(timer);
     };
   }, [follow, isIdle, tick]);
-  const hasNoTime = hasFields && fields.time === undefined;
   useEffect(() => {
     if (!follow) return undefined;
     const stop = (): void => {
-      if (scrollY > 0 || hasNoTime) change({ follow: false }, "replace");
+      if (scrollY > 0) change({ follow: false }, "replace");
     };
     scrollTo(0, 0);
-    stop();
     addEventListener("scroll", stop);
     return () => {
       removeEventListener("scroll", stop);
     };
-  }, [follow, hasNoTime]);
+  }, [follow]);
   return { types, search, page, summary };
 }
 

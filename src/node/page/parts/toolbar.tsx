@@ -29,7 +29,7 @@ export function Toolbar(props: {
         <p role="status" aria-live={view.follow ? "off" : "polite"}>
           {shown === undefined ? summary.isBusy && "Counting …" : <Total summary={shown} />}
         </p>
-        {search.range !== undefined && (
+        {(search.range !== undefined || view.follow) && (
           <button type="button" aria-pressed={view.follow} onClick={follow}>
             Follow
           </button>

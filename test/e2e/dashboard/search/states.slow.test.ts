@@ -1,4 +1,6 @@
 /** What the search page keeps and drops while it follows lines, and when its view changes. */
+import { setTimeout as sleep } from "node:timers/promises";
+
 import { describe, expect, it } from "vitest";
 
 import { timeout, useSetup } from "./setup.js";
@@ -30,17 +32,26 @@ describe("while it follows, the search page", { timeout }, () => {
   });
 
   it.each([
-    ["a time", linesOf(1, 0, "first"), "true"],
-    ["no time", [{ message: "first" }], null],
-  ])("waits for the first line of an empty index, which has %s", async (_, lines, follow) => {
-    const index = `empty-${String(follow)}`;
-    await call(`PUT /${index}`);
-    const page = await open({ index, follow: "true" });
-    expect(page.part("follow")).toBe("true");
-    await store(index, lines);
-    await expect.poll(() => page.texts(".line .message"), patience).toEqual(["first"]);
-    await expect.poll(() => page.part("follow"), patience).toBe(follow);
-  });
+    ["a time", "nothing", linesOf(1, 0, "first"), "true"],
+    ["no time", "nothing", [{ message: "first" }], null],
+    ["a time", "message", linesOf(1, 0, "first"), "true"],
+    ["no time", "message", [{ message: "first" }], null],
+  ])(
+    "waits for a first line with %s in an index that maps %s",
+    async (_, mapped, lines, follow) => {
+      const index = `empty-${mapped}-${String(follow)}`;
+      const properties = mapped === "message" ? { message: { type: "text" } } : {};
+      await call(`PUT /${index}`, { mappings: { properties } });
+      const page = await open({ index, follow: "true" });
+      expect(page.part("follow")).toBe("true");
+      // The line then arrives before its fields.
+      await page.page.route(/_field_caps/, (route) => sleep(400).then(() => route.continue()));
+      await store(index, lines);
+      await expect.poll(() => page.texts(".line .message"), patience).toEqual(["first"]);
+      await expect.poll(() => page.part("follow"), patience).toBe(follow);
+      await page.page.unrouteAll({ behavior: "wait" });
+    },
+  );
 
   it("keeps its lines after a failed round, and stops when one is opened", async () => {
     await store("flaky", linesOf(3, 0));
