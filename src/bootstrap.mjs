@@ -93,7 +93,8 @@ const masterFlags = [heapFlag, compilerFlag];
 /**
  * By default, the heap of a data node grows to four times its live objects under bulk requests. The
  * small heaps of its threads would be collected after each few batches. V8 would also create the
- * objects of a batch in the old generation, because they outlive one minor collection.
+ * objects of a batch in the old generation, because they outlive one minor collection. The first
+ * value must equal `heapGrowthPercents.usual`.
  */
 const nodeFlags = [
   "--heap-growing-percent=100",

@@ -176,6 +176,8 @@ export const threadGarbageBytesMax: number = 32 * 2 ** 20;
 export const relaxedResidentBytesMax: number = 432 * 2 ** 20;
 /** Above this resident memory, the main thread stops its work for each whole collection. */
 export const urgentResidentBytesMin: number = 768 * 2 ** 20;
+/** Growth of a heap between two collections of V8. The launcher sets the usual value. */
+export const heapGrowthPercents = { usual: 100, urgent: 20 } as const;
 /** Per thread: size of the pages that its heap keeps after it has shrunk. */
 export const threadFreePagesBytesMax: number = 64 * 2 ** 20;
 /** V8's default for the young generation would let each thread keep much more garbage. */

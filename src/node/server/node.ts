@@ -28,7 +28,7 @@ import { ownSizing } from "./sizing.js";
 import { createSqliteEngine } from "./sqlite/engine.js";
 import { Denials } from "./cluster/denials.js";
 import { type HasLostRevision, Owners } from "./cluster/owners.js";
-import { readResidentBytes } from "./sqlite/garbage.js";
+import { limitGarbageOfRequests, readResidentBytes } from "./sqlite/garbage.js";
 
 export interface RunningNode {
   /** gRPC address, as `host:port`. */
@@ -174,7 +174,7 @@ function clientDepsOf(
     return view.isKnown ? undefined : "no master has sent the cluster state yet";
   };
   const limits = { deadlineMs: masterCallMs, signal: node.stopping };
-  const budget = new MemoryBudget(readResidentBytes);
+  const budget = new MemoryBudget(readResidentBytes, limitGarbageOfRequests);
   const isReady = (): boolean => notReady() === undefined;
   const metrics = createMetrics({ ...node, version, isReady, heldBytes: () => budget.heldBytes });
   const denials = new Denials(clock, log, metrics.denial);

@@ -25,11 +25,14 @@ export class MemoryBudget {
   readonly #requestBytesMax = ownSizing().requestBytesMax;
   readonly #residentBytesMax = ownSizing().share * fullResidentBytesMin;
   readonly #readResidentBytes: () => number;
+  readonly #onIdle: (() => void) | undefined;
   #heldBytes = 0;
   /** Added by large requests since the node last had space. */
   #unmeasuredBytes = 0;
 
-  constructor(readResidentBytes: () => number = () => 0) {
+  /** `onIdle` is called when a large request ends, and the others hold little. */
+  constructor(readResidentBytes: () => number = () => 0, onIdle?: () => void) {
+    this.#onIdle = onIdle;
     this.#readResidentBytes = readResidentBytes;
   }
 
@@ -39,11 +42,13 @@ export class MemoryBudget {
 
   lease(): Lease {
     let ownBytes = 0;
+    let wasLarge = false;
     let isReleased = false;
     const force = (bytes: number): void => {
       if (isReleased) return;
       this.#heldBytes += bytes;
       ownBytes += bytes;
+      wasLarge ||= ownBytes > unmeasuredBytesMax;
     };
     return {
       force,
@@ -56,6 +61,7 @@ export class MemoryBudget {
       },
       release: () => {
         force(-ownBytes);
+        if (wasLarge && !isReleased && this.#heldBytes <= reservedHeldBytes) this.#onIdle?.();
         isReleased = true;
       },
     };

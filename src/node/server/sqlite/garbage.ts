@@ -6,6 +6,7 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 import {
+  heapGrowthPercents,
   relaxedResidentBytesMax,
   residentLimits,
   searchGarbageBytesMax,
@@ -26,8 +27,11 @@ const triggerBytes = 65 * 2 ** 20;
 let collector: ((collection: Collection) => void) | undefined;
 /** The lowest use since the last collection. */
 let liveBytes = 0;
+/** The same, but only collections between large requests raise it. */
+let idleLiveBytes = 0;
 /** The largest size of the heap since it last returned its free pages to the system. */
 let peakHeapBytes = 0;
+let isGrowthLimited = false;
 
 /** Returns 0 while the process has no free file descriptor, because the size is in a file. */
 export function readResidentBytes(): number {
@@ -41,10 +45,28 @@ export function readResidentBytes(): number {
 /** A collection in the main thread takes longer, so it runs only if the node uses much memory. */
 export function limitMainGarbage(residentBytes: number = readResidentBytes()): void {
   const plannedBytes = residentBytes / ownSizing().share;
+  limitGrowth(plannedBytes > urgentResidentBytesMin);
   if (plannedBytes > urgentResidentBytesMin) limitGarbage();
   else if (plannedBytes > relaxedResidentBytesMax)
     limitGarbageIncrementally(plannedBytes > residentLimits.settled.spareBytesMax);
   else measure();
+}
+
+/**
+ * Must follow the last running large request. The objects that it had during a collection are now
+ * garbage, although the heap has not grown since.
+ */
+export function limitGarbageOfRequests(residentBytes: number = readResidentBytes()): void {
+  liveBytes = Math.min(liveBytes, idleLiveBytes);
+  limitMainGarbage(residentBytes);
+  idleLiveBytes = liveBytes;
+}
+
+/** Applies to all threads. They collect only between calls, and one call can double a heap. */
+function limitGrowth(isUrgent: boolean): void {
+  if (isUrgent === isGrowthLimited) return;
+  isGrowthLimited = isUrgent;
+  setFlagsFromString(`--heap-growing-percent=${heapGrowthPercents[isUrgent ? "urgent" : "usual"]}`);
 }
 
 function limitGarbageIncrementally(isMemoryScarce: boolean): void {
@@ -88,6 +110,7 @@ function measure(): { readonly usedBytes: number; readonly heapBytes: number } {
   const heap = getHeapStatistics();
   const usedBytes = heap.used_heap_size + heap.external_memory;
   liveBytes = Math.min(liveBytes, usedBytes);
+  idleLiveBytes = Math.min(idleLiveBytes, usedBytes);
   peakHeapBytes = Math.max(peakHeapBytes, heap.total_heap_size);
   return { usedBytes, heapBytes: heap.total_heap_size };
 }

@@ -73,6 +73,19 @@ describe("the memory of requests", () => {
     expect(budget.heldBytes).toBe(2 * reservedHeldBytes + smallRequestBytesMax + heldBytesMax);
   });
 
+  it("reports the end of the last large request once, and no end of a small one", () => {
+    let count = 0;
+    const budget = new MemoryBudget(undefined, () => (count += 1));
+    const [small, first, last] = [budget.lease(), budget.lease(), budget.lease()];
+    small.hold(smallRequestBytesMax);
+    for (const large of [first, last]) large.hold(2 * reservedHeldBytes);
+    const counts = [first, last, last, small].map(({ release }) => {
+      release();
+      return count;
+    });
+    expect(counts).toEqual([0, 1, 1, 1]);
+  });
+
   it("counts nothing for a request that has ended", () => {
     const budget = new MemoryBudget();
     const { hold, force, release } = budget.lease();

@@ -1,8 +1,14 @@
 /** Measures the memory of the process, so no other test may run in it. */
+import { getHeapStatistics } from "node:v8";
+
 import { expect, it } from "vitest";
 
 import { urgentResidentBytesMin } from "../../../../src/node/server/limits.js";
-import { limitGarbage, limitMainGarbage } from "../../../../src/node/server/sqlite/garbage.js";
+import {
+  limitGarbage,
+  limitGarbageOfRequests,
+  limitMainGarbage,
+} from "../../../../src/node/server/sqlite/garbage.js";
 import { collectGarbage } from "../../../support/garbage.js";
 
 it("the memory of many small objects returns to the system", async () => {
@@ -26,4 +32,18 @@ it("the main thread returns memory with incremental collections", async () => {
   };
   expect(freedBytes()).toBeLessThan(100 * 2 ** 20);
   await expect.poll(freedBytes, { timeout: 30_000 }).toBeGreaterThan(200 * 2 ** 20);
+});
+
+it("a nearly full node frees what a request still used during the last collection", () => {
+  const fullBytes = urgentResidentBytesMin + 1;
+  const usedBytes = (): number => getHeapStatistics().used_heap_size;
+  limitGarbageOfRequests(fullBytes);
+  const objects = Array.from({ length: 125_000 }, () => Array<number>(128).fill(0));
+  limitMainGarbage(fullBytes);
+  const peakBytes = usedBytes();
+  objects.length = 0;
+  limitMainGarbage(fullBytes);
+  expect(peakBytes - usedBytes()).toBeLessThan(20 * 2 ** 20);
+  limitGarbageOfRequests(fullBytes);
+  expect(peakBytes - usedBytes()).toBeGreaterThan(100 * 2 ** 20);
 });
