@@ -5,6 +5,7 @@ import { runAdmin } from "../../support/admin-program.js";
 import { send } from "../../support/node/http-requests.js";
 import type { StartedNode, ProcessCluster } from "../../support/process-cluster.js";
 import { eventually } from "../../support/processes.js";
+import { untilGreen } from "../../support/node/cluster-requests.js";
 
 type Server = Pick<StartedNode, "url">;
 type Request = readonly [route: string, body?: object];
@@ -68,8 +69,17 @@ async function requireResponse(
 /** The first node runs this build, and the others release 0.7. Each has a primary of a new index. */
 export async function requireNoIgnoredOptions(cluster: ProcessCluster): Promise<void> {
   const node = cluster.node(0);
-  const settings = { number_of_shards: 2 * cluster.nodes.length, number_of_replicas: 1 };
+  // Without this limit, a node may get no primary of the index.
+  const limit = "routing.allocation.total_shards_per_node";
+  const settings = {
+    number_of_shards: 2 * cluster.nodes.length,
+    number_of_replicas: 0,
+    [limit]: 2,
+  };
   await cluster.createIndex("versioned", { settings });
+  const replicated = { number_of_replicas: 1, [limit]: null };
+  await requireResponse(node, ["PUT /versioned/_settings", replicated], [200], "true");
+  await untilGreen(cluster, "versioned");
   const results = new Set<string>();
   for (let id = 0; id < 40; id++) {
     const path = `/versioned/_doc/${id}`;
@@ -79,8 +89,12 @@ export async function requireNoIgnoredOptions(cluster: ProcessCluster): Promise<
     results.add(`${status} ${hasHint} ${stored.body._version}`);
   }
   const found = [...results].sort().join();
-  if (found !== "201 false 7,503 true undefined")
-    throw new Error(`writes with external versions gave ${found}`);
+  if (found !== "201 false 7,503 true undefined") {
+    const copies = JSON.stringify(
+      (await send(node, "GET /_cat/shards/versioned?format=json")).body,
+    );
+    throw new Error(`writes with external versions gave ${found}; the copies are ${copies}`);
+  }
   for (const option of ["terminate_after=1", "track_scores&sort=_id"])
     await requireResponse(
       node,
