@@ -87,7 +87,7 @@ export const accessCommands: readonly Command[] = [
     flags: ["role", "index", "expires", "overlap"],
     flagTexts: {
       role: "one of the roles above (required)",
-      index: `${indexText} (all, or as now)`,
+      index: `${indexText} (new token: all)`,
       expires: "time until the token expires, such as 30d (never)",
     },
     summary: "Create an access token, or a new secret for one",

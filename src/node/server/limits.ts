@@ -68,6 +68,8 @@ export const smallRequestBytesMax = 65_536;
 export const fullResidentBytesMin: number = 864 * 2 ** 20;
 /** Growth of the large requests after which the resident memory is read again. */
 export const unmeasuredBytesMax: number = 2 ** 20;
+/** A request that holds more can leave so much garbage that a check follows its end. */
+export const uncheckedRequestBytesMax: number = 2 ** 20;
 /** Estimates of the memory for a request, a write or hit, a searched shard, and a token of JSON. */
 export const requestBytes = 16_384;
 export const itemBytes = 800;

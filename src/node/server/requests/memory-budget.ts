@@ -4,6 +4,7 @@ import {
   fullResidentBytesMin,
   reservedHeldBytes,
   smallRequestBytesMax,
+  uncheckedRequestBytesMax,
   unmeasuredBytesMax,
 } from "../limits.js";
 import { ownSizing } from "../sizing.js";
@@ -48,7 +49,7 @@ export class MemoryBudget {
       if (isReleased) return;
       this.#heldBytes += bytes;
       ownBytes += bytes;
-      wasLarge ||= ownBytes > unmeasuredBytesMax;
+      wasLarge ||= ownBytes > uncheckedRequestBytesMax;
     };
     return {
       force,

@@ -1,9 +1,10 @@
 /** Measures the memory of the process, so no other test may run in it. */
+import { readFileSync } from "node:fs";
 import { getHeapStatistics } from "node:v8";
 
 import { expect, it } from "vitest";
 
-import { urgentResidentBytesMin } from "../../../../src/node/server/limits.js";
+import { heapGrowthPercents, urgentResidentBytesMin } from "../../../../src/node/server/limits.js";
 import {
   limitGarbage,
   limitGarbageOfRequests,
@@ -46,4 +47,9 @@ it("a nearly full node frees what a request still used during the last collectio
   expect(peakBytes - usedBytes()).toBeLessThan(20 * 2 ** 20);
   limitGarbageOfRequests(fullBytes);
   expect(peakBytes - usedBytes()).toBeGreaterThan(100 * 2 ** 20);
+});
+
+it("a node that has space again returns to the heap growth that its launcher set", () => {
+  const launcher = readFileSync(new URL("../../../../src/bootstrap.mjs", import.meta.url), "utf8");
+  expect(launcher).toContain(`"--heap-growing-percent=${heapGrowthPercents.usual}"`);
 });
