@@ -129,7 +129,9 @@ export class SnapshotCluster {
     return [...this.store.objects.keys()].filter((key) => key.includes(text));
   }
 
-  changeLeader(changes: { readonly sweepIntervalMs?: number } = {}): void {
+  changeLeader(
+    changes: { readonly sweepIntervalMs?: number; readonly markerLifeMs?: number } = {},
+  ): void {
     const { cluster } = this;
     const snapshotTuning = { stallMs: 30_000, retryMsMax: 1_000, extraGapMs: 20_000, ...changes };
     cluster.controller.close();

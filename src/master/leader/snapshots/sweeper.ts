@@ -30,7 +30,7 @@ export class Sweeper {
   readonly #hasRunningAnchor: () => boolean;
   /** A bucket with versions still lists a folder that has only delete markers. */
   readonly #emptyFolders = new Set<string>();
-  /** A delayed write can arrive in such a folder, so they are forgotten at this time. */
+  /** A delayed write can arrive in such a folder, so they are listed again after this time. */
   #recheckAtMs = 0;
   #listingsCount = 0;
   #sweptAtMs = 0;
@@ -78,6 +78,26 @@ export class Sweeper {
   }
 
   async #markAndSweep(mayDelete: (interruptedId: string) => boolean): Promise<number> {
+    const startMs = this.#context.clusterMs();
+    const objectsCount = await this.#markAndSweepOnce(mayDelete);
+    if (startMs < this.#recheckAtMs) return objectsCount;
+    const hasFilledFolders = await this.#forgetFilledFolders();
+    this.#recheckAtMs = startMs + this.#context.tuning.sweepIntervalMs;
+    return objectsCount + (hasFilledFolders ? await this.#markAndSweepOnce(mayDelete) : 0);
+  }
+
+  /** Only a new plan may delete their objects, because an operator can bring a snapshot back. */
+  async #forgetFilledFolders(): Promise<boolean> {
+    let hasFound = false;
+    await inParallel([...this.#emptyFolders], async (folder) => {
+      if ((await this.#link.list(folder, "deep")).length === 0) return;
+      this.#emptyFolders.delete(folder);
+      hasFound = true;
+    });
+    return hasFound;
+  }
+
+  async #markAndSweepOnce(mayDelete: (interruptedId: string) => boolean): Promise<number> {
     const input = await this.#list();
     const ids = interruptedIds(input).filter(mayDelete);
     await this.#catalog.writeMarkers(ids);
@@ -89,10 +109,6 @@ export class Sweeper {
     this.#requireQuiet();
     const times = this.#times();
     const { clusterUuid } = this.#catalog;
-    if (times.nowMs >= this.#recheckAtMs) {
-      this.#emptyFolders.clear();
-      this.#recheckAtMs = times.nowMs + this.#context.tuning.sweepIntervalMs;
-    }
     this.#listingsCount += 1;
     try {
       const chainFolders = await this.#foldersIn(chainsFolder(clusterUuid));
@@ -113,6 +129,9 @@ export class Sweeper {
 
   async #foldersIn(parent: string): Promise<string[]> {
     const folders = await this.#link.list(parent, "shallow");
+    const listed = new Set(folders);
+    for (const folder of this.#emptyFolders)
+      if (folder.startsWith(parent) && !listed.has(folder)) this.#emptyFolders.delete(folder);
     return folders.filter((folder) => !this.#emptyFolders.has(folder));
   }
 

@@ -113,8 +113,10 @@ it("needs one request to a bucket for each written shard and interval, and two f
 });
 
 /** Returns folders that the leader has found empty, and that the store keeps listing. */
-async function emptyFolders(): Promise<string[]> {
-  await site.delete(await site.take("old"));
+async function emptyFolders(beforeDeletion?: () => void): Promise<string[]> {
+  const old = await site.take("old");
+  beforeDeletion?.();
+  await site.delete(old);
   const folders = new Set(
     site.keys("/chains/").map((key) => key.replace(/(chains\/[^/]+\/).*/, "$1")),
   );
@@ -151,6 +153,32 @@ it.each([
   site.store.objects.set(key, Buffer.from("late"));
   await sweep();
   expect(site.keys(key)).toEqual([]);
+});
+
+it.each([
+  ["routine sweeps", () => site.wait(61_000)],
+  ["cleanups", () => site.run(site.leader.cleanUp(backups.name)).then(() => site.wait(50_000))],
+])("removes old markers with %s, although the store lists empty folders", async (_, sweep) => {
+  site.changeLeader({ sweepIntervalMs: 60_000, markerLifeMs: 150_000 });
+  await site.wait(5000);
+  await emptyFolders();
+  expect(site.keys("deleted-")).not.toEqual([]);
+  for (let count = 0; count < 5; count++) await sweep();
+  expect(site.keys("deleted-")).toEqual([]);
+});
+
+it("keeps a snapshot that an operator has brought back into empty folders", async () => {
+  site.changeLeader({ sweepIntervalMs: 60_000, markerLifeMs: 50_000 });
+  await site.wait(5000);
+  let objects = new Map(site.store.objects);
+  const folders = await emptyFolders(() => (objects = new Map(site.store.objects)));
+  // Until its marker is gone, the leader keeps the snapshot deleted.
+  await site.wait(130_000);
+  for (const [key, body] of objects) site.store.objects.set(key, body);
+  const keys = site.keys("/chains/");
+  expect(folders.filter((folder) => keys.some((key) => key.startsWith(folder)))).toEqual(folders);
+  await site.run(site.leader.cleanUp(backups.name));
+  expect(site.keys("/chains/")).toEqual(keys);
 });
 
 it("frees space while snapshots keep waiting in a queue", async () => {
