@@ -96,9 +96,10 @@ export async function loadPage(
 /** Includes all times at which a late line can arrive, unless they have too many lines. */
 export async function loadFollowed(search: Search, signal: AbortSignal): Promise<Page> {
   const first = await loadPage(search, { size: pageLinesCount }, signal);
+  if (search.range === undefined) return first;
   const after = first.lines.at(-1)?.place;
-  const toMs = search.range?.toMs ?? 0;
-  const fromMs = Math.max(toMs - lateMsMax, search.range?.fromMs ?? 0);
+  const { toMs } = search.range;
+  const fromMs = Math.max(toMs - lateMsMax, search.range.fromMs);
   if (first.isLast || first.gap || !after || timeMsOf(after) < fromMs) return first;
   const size = followedCountMax - pageLinesCount;
   const more = await loadPage({ ...search, range: { fromMs, toMs } }, { size, after }, signal);

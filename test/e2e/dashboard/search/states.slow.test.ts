@@ -53,6 +53,20 @@ describe("while it follows, the search page", { timeout }, () => {
     },
   );
 
+  it.each([5, 100, 300])(
+    "lists an index with %d documents and no time, and stops",
+    async (count) => {
+      const index = `timeless-${count}`;
+      await store(
+        index,
+        Array.from({ length: count }, (_, at) => ({ message: `book ${at}` })),
+      );
+      const page = await open({ index, follow: "true" });
+      await expect.poll(() => page.part("follow"), patience).toBe(null);
+      expect(await page.texts(".line .message")).toHaveLength(Math.min(count, 100));
+    },
+  );
+
   it("keeps its lines after a failed round, and stops when one is opened", async () => {
     await store("flaky", linesOf(3, 0));
     const page = await open({ index: "flaky", follow: "true" });
