@@ -1,7 +1,7 @@
 # The master and the data nodes on the Node that package.json pins. Both stages start
 # from BASE, so that a machine without a registry can pass a base image of its own: any with
-# glibc, and for the first stage npm on a Node from 20.20 on.
-ARG BASE=node:24-bookworm-slim
+# glibc and libatomic, and for the first stage npm on Node 26 or newer.
+ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /build

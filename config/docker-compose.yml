@@ -55,7 +55,7 @@ services:
     build:
       context: ..
       args:
-        BASE: ${BASE_IMAGE:-node:24-bookworm-slim}
+        BASE: ${BASE_IMAGE:-node:26-bookworm-slim}
     hostname: master-1
     environment: { QUIDDITCH_NODE_ID: master-1, QUIDDITCH_ADVERTISE_ADDR: master-1 }
     volumes: ["master-1:/data"]

@@ -1,5 +1,5 @@
 /**
- * Entry point on a machine that has only git, npm and Node 20.20 or newer. Installs the
+ * Entry point on a machine that has only git, npm and Node 26 or newer. Installs the
  * dependencies in the lockfile, builds, and runs a program with the Node version in the lockfile.
  * This file is plain JavaScript without dependencies, because it runs before they are installed. It
  * does not use product code.

@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - id: list
         shell: bash
         run: |
@@ -39,7 +39,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 120
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # The chaos runs need network namespaces and mounts.
       options: --privileged
     steps:
@@ -50,7 +50,7 @@ jobs:
       # OpenSearch's client for Go needs a newer version than Debian's.
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       # .ci/run installs the Kubernetes API server and Helm from conda-forge.
       - uses: mamba-org/setup-micromamba@v2

@@ -88,7 +88,7 @@ class Connection {
       this.#take(one);
     });
     this.#socket = socketTo(target);
-    this.#socket.on("data", (chunk) => {
+    this.#socket.on("data", (chunk: Buffer) => {
       // Answers that came together let their callers send together.
       this.#socket.cork();
       reader.read(chunk);

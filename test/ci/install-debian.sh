@@ -9,7 +9,7 @@ packages=(
   python3-grpcio protobuf-compiler protobuf-compiler-grpc libprotobuf-dev
   etcd-server iproute2 nftables procps e2fsprogs openssl curl xz-utils
   chromium prometheus prometheus-elasticsearch-exporter
-  systemd-container mmdebstrap jq gcc libc6-dev
+  systemd-container mmdebstrap jq gcc libc6-dev libatomic1
 )
 command -v kubectl > /dev/null || packages+=(kubernetes-client)
 python3 -m pip --version > /dev/null 2>&1 || packages+=(python3-pip)

@@ -2,7 +2,7 @@
  * Daemons without data directories on a real Kubernetes API server: the demo, and a cluster whose
  * leader is killed and whose log is deleted.
  */
-import { execFile, type ExecFileException } from "node:child_process";
+import { execFile, type ExecException } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -23,7 +23,7 @@ const demoProgram = fileURLToPath(new URL("../../dist/tools/demo/main.js", impor
 /** Returns the exit status and all output of a program. */
 function run(program: string, args: readonly string[]): Promise<{ code: unknown; text: string }> {
   return new Promise((resolve) => {
-    const done = (error: ExecFileException | null, out: string, err: string): void => {
+    const done = (error: ExecException | null, out: string, err: string): void => {
       resolve({ code: error === null ? 0 : error.code, text: out + err });
     };
     execFile(program, [...args], { encoding: "utf8" }, done);

@@ -6,7 +6,7 @@
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 
 const { DECODER_RUNS: requestedRuns = "" } = globalThis.process.env;
@@ -147,7 +147,7 @@ export async function fuzzDecoder<T>(decoder: Decoder<T>): Promise<void> {
   const { inputs, read, isExpectedError, runsCount = 300 } = decoder;
   const counts = { accepted: 0, rejected: 0 };
   await fc.assert(
-    fc.asyncProperty(inputs, async (input) => {
+    fc.property(inputs, async (input) => {
       const before = resourceUsage();
       try {
         await read(input);

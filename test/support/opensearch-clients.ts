@@ -21,7 +21,7 @@ const pythonEnv = { PYTHONPATH: join(cacheFolder, "python"), PYTHONDONTWRITEBYTE
 /** For each language or tool: the manifest that lists its packages, and its prerequisites. */
 const downloads = {
   python: ["requirements.txt", "python3 with pip"],
-  go: ["go.mod", "Go 1.26"],
+  go: ["go.mod", "Go 1.27"],
   java: ["pom.xml", "a JDK 17 and mvn"],
   curator: ["curator.txt", "python3 with pip"],
   elasticdump: ["elasticdump/package-lock.json", "npm"],
@@ -33,9 +33,9 @@ const downloads = {
   zipkin: ["programs/zipkin/pom.xml", "a JDK 17 and mvn"],
   "spring-data": ["programs/spring-data/pom.xml", "a JDK 17 and mvn"],
   "hibernate-search": ["programs/hibernate-search/pom.xml", "a JDK 17 and mvn"],
-  olivere: ["programs/olivere/go.mod", "Go 1.26"],
-  jaeger: ["programs/jaeger/go.mod", "Go 1.26"],
-  telegraf: ["programs/telegraf/go.mod", "Go 1.26"],
+  olivere: ["programs/olivere/go.mod", "Go 1.27"],
+  jaeger: ["programs/jaeger/go.mod", "Go 1.27"],
+  telegraf: ["programs/telegraf/go.mod", "Go 1.27"],
 } as const;
 
 /** A method name, such as `indices.get_template`, and its parameters. */

@@ -1,5 +1,5 @@
 /** Generates well-formed protobuf messages with random fields at any depth, to fuzz decoders. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const wireType = { varint: 0, fixed64: 1, bytes: 2 } as const;
 

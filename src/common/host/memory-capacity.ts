@@ -1,5 +1,5 @@
 /** The largest cluster state that this process can hold, by the estimate of state/encoding/state-size.ts. */
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
+import { constants, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 
 const mebibyte = 1024 * 1024;
@@ -79,7 +79,7 @@ export class MeasuredCapacity {
 export function onLiveHeap(listener: (liveBytes: number) => void): void {
   const observer = new PerformanceObserver((list) => {
     // The types of Node.js do not include the detail.
-    const entries = list.getEntries() as unknown as { detail: NodeGCPerformanceDetail }[];
+    const entries = list.getEntries() as unknown as { detail: { kind: number } }[];
     if (entries.some(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) {
       listener(getHeapStatistics().used_heap_size);
     }

@@ -1,6 +1,6 @@
 /** Checks the new connections of an HTTP server before it reads from them. */
 import type { Server } from "node:http";
-import type { DropArgument } from "node:net";
+import type { DropArgument, Socket } from "node:net";
 
 import { HostLimit } from "../net/protocol/bounded-listener.js";
 import type { Gate, IncomingSecurity } from "../net/protocol/security.js";
@@ -27,7 +27,8 @@ export function addTlsGate(server: Server, security: IncomingSecurity): Gate {
   const listeners = server.listeners("connection");
   server.removeAllListeners("connection");
   const gate = security.gate((connection) => {
-    for (const listener of listeners) listener.call(server, connection);
+    // An HTTP server accepts any duplex stream, but its types name only sockets.
+    for (const listener of listeners) listener.call(server, connection as Socket);
   });
   server.on("connection", (socket) => {
     gate.take(socket);

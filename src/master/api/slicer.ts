@@ -1,5 +1,5 @@
 /** Divides long tasks into short time slices, so that they do not block the event loop. */
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
+import { constants, PerformanceObserver } from "node:perf_hooks";
 
 import type { Clock } from "../../common/base/clock.js";
 import {
@@ -225,7 +225,7 @@ function observeCollections(): PerformanceObserver {
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       // The types of Node.js do not include the detail.
-      const { detail } = entry as unknown as { readonly detail: NodeGCPerformanceDetail };
+      const { detail } = entry as unknown as { readonly detail: { readonly kind: number } };
       const { kind } = detail;
       // The start of a collection is reported as a separate, incremental entry.
       if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) collectionStartMs = entry.startTime;

@@ -71,7 +71,7 @@ const { outputFiles, metafile } = await build({
   metafile: true,
   platform: "node",
   format: "cjs",
-  target: "node24",
+  target: "node26",
   supported: {
     // Otherwise, esbuild replaces each regular expression with `\p{...}` by a slow `new RegExp`.
     "regexp-unicode-property-escapes": true,

@@ -25,7 +25,7 @@ await build({
   packages: "external",
   platform: "node",
   format: "esm",
-  target: "node24",
+  target: "node26",
   // The modules find the folder proto and the threads of repositories from their places in dist/.
   plugins: [moduleUrls(sources, (file) => `new URL("../${file}", import.meta.url).href`)],
 });

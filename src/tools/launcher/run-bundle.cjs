@@ -9,7 +9,7 @@ const { createRequire } = require("node:module");
 const { dirname, join } = require("node:path");
 const { pathToFileURL } = require("node:url");
 const { Script } = require("node:vm");
-const { isMainThread } = require("node:worker_threads");
+const { isMainThread, isMarkedAsUntransferable } = require("node:worker_threads");
 const { crc32 } = require("node:zlib");
 
 /** Runs the bundle of a program: if `entryFile` is dist/main.js, runs dist/main.bundle.js. */
@@ -20,9 +20,10 @@ exports.run = (entryFile) => {
   const cachedData = keptCode(path, bundle);
   // The bundle is ASCII, which V8 uses without a conversion.
   const script = new Script(bundle.latin1Slice(), { filename: path, cachedData });
-  // Frees both files now, because the first major garbage collection may come much later.
-  for (const { buffer } of [bundle, cachedData ?? bundle]) {
-    if (buffer.byteLength > Buffer.poolSize) buffer.transfer(0);
+  // Frees both files now, because the first major garbage collection may come much later. A small
+  // file is in the pool of buffers, which Node.js marks.
+  for (const { buffer } of cachedData === undefined ? [bundle] : [bundle, cachedData]) {
+    if (!isMarkedAsUntransferable(buffer)) buffer.transfer(0);
   }
   mapStackTraces(path);
   const program = { exports: {} };

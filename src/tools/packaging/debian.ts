@@ -30,6 +30,12 @@ const dependencies = [
   "systemd | systemd-standalone-sysusers | systemd-sysusers",
 ];
 
+/**
+ * A minimal Debian lacks this library. Without a library in `Depends`, `dpkg --install` still
+ * replaces the files, so the services could not restart. With `Pre-Depends`, it changes nothing.
+ */
+const earlyDependency = "libatomic1 (>= 4.8)";
+
 export function hasDpkgDeb(): boolean {
   return spawnSync("dpkg-deb", ["--version"]).status === 0;
 }
@@ -97,6 +103,7 @@ function control({ manifest, arch }: DebianTarget, folder: string): string {
     `Architecture: ${architectures[arch] ?? arch}`,
     `Maintainer: ${manifest.author}`,
     `Installed-Size: ${Math.ceil(bytes / 1024)}`,
+    `Pre-Depends: ${earlyDependency}`,
     `Depends: ${dependencies.join(", ")}`,
     "Section: database",
     "Priority: optional",

@@ -1,6 +1,6 @@
 module quidditch.example/client
 
-go 1.21
+go 1.27.0
 
 require google.golang.org/grpc v1.59.0
 

@@ -1,5 +1,5 @@
 /** Random expressions in the paths and bodies of all allowed routes, while aliases change. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 
 import { limitedRoles } from "../../../src/common/base/access-role.js";
@@ -49,7 +49,7 @@ const step = fc.record({
 
 export async function sendRandomRequests(scene: Scene, seed: number, count: number): Promise<void> {
   const statuses = new Set<number>();
-  for (const one of fc.sample(step, { seed, numRuns: count })) {
+  for (const one of await fc.sample(step, { seed, numRuns: count })) {
     const { action, ...target } = one.alias;
     await send(scene.cluster.node(), "POST /_aliases", { actions: [{ [action]: target }] });
     await checkAlias(scene, target.alias);

@@ -10,5 +10,5 @@ echo "fetching Debian's packages"
 mkdir -p "$1"
 rm -rf "$root.new"
 mmdebstrap --quiet --format=directory --variant=minbase \
-  "--include=systemd,systemd-sysv,procps${2:+,$2}" bookworm "$root.new"
+  "--include=systemd,systemd-sysv,procps,libatomic1${2:+,$2}" bookworm "$root.new"
 mv "$root.new" "$root"

@@ -26,7 +26,7 @@ engine_answers() { docker info > /dev/null 2>&1; }
 # Stands for the image that the Dockerfile begins with: Debian, the Node with npm that this machine
 # has, and npm's cache.
 make_base() {
-  local base=node:24-bookworm-slim npm_cache root=$work/root
+  local base=node:26-bookworm-slim npm_cache root=$work/root
   npm_cache=$(echo "$cache"/npm-*)
   if [ "$(docker image inspect --format '{{.Comment}}' "$base" 2> /dev/null)" = "$npm_cache" ]; then
     return 0

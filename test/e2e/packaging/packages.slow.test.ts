@@ -183,6 +183,23 @@ describe("the release packages", () => {
     expect([newest("GLIBC"), newest("GLIBCXX")]).toEqual(["GLIBC_2.28", "GLIBCXX_3.4.21"]);
   });
 
+  it("declare each library that the Node.js binary loads", async (context) => {
+    if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
+    const node = join(unpacked, "usr/lib/quidditch-master/dist/node");
+    const { stdout: loaded } = await run("ldd", [node]);
+    const fields = ["--field", join(packages, debian), "Pre-Depends", "Depends"];
+    const { stdout: declared } = await run("dpkg-deb", fields);
+    const packageOf = (name: string, number: string): string => {
+      if (["libc", "libdl", "libm", "libpthread"].includes(name)) return "libc6";
+      return `${name.replace("_", "-")}${number}`;
+    };
+    const needed = [...loaded.matchAll(/(\S+)\.so\.(\d+) =>/g)].map(([, name = "", number = ""]) =>
+      packageOf(name, number),
+    );
+    expect(needed).toContain("libc6");
+    expect(needed.filter((name) => !declared.includes(`${name} (`))).toEqual([]);
+  });
+
   it("have manual pages that man shows without warnings", async (context) => {
     if (spawnSync("man", ["--version"]).status !== 0) skipOptional(context, "there is no man");
     for (const name of programs) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { faultKinds, isFaultOfNodes, planFaults } from "./plan.js";
@@ -11,8 +11,8 @@ describe("the chaos test's fault schedule", () => {
     expect(planFaults(8, minuteMs)).not.toEqual(planFaults(7, minuteMs));
   });
 
-  it("includes every kind of fault in a run of 75 s", () => {
-    fc.assert(
+  it("includes every kind of fault in a run of 75 s", async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const durationMs = 75_000;
         const plan = planFaults(seed, durationMs);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { createRandom, type Random } from "../../../src/common/base/random.js";
@@ -175,13 +175,13 @@ describe("the linearizability checker", () => {
     expect(checkLinearizable(registerModel, [...operations].reverse()).verdict).toBe(verdict);
   });
 
-  it("accepts every history that a correct register produces", () => {
+  it("accepts every history that a correct register produces", async () => {
     const sizes = fc.record({
       clientsCount: fc.integer({ min: 1, max: 12 }),
       operationsCount: fc.integer({ min: 1, max: 150 }),
       unknownPercent: fc.integer({ min: 0, max: 15 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(), (shape, seed) => {
         const history = simulatedHistory(registerShape(shape), seed);
         expect(history).toHaveLength(shape.operationsCount);
@@ -191,14 +191,14 @@ describe("the linearizability checker", () => {
     );
   });
 
-  it("agrees with a brute-force search on small histories with one altered read", () => {
+  it("agrees with a brute-force search on small histories with one altered read", async () => {
     const verdicts = { linearizable: 0, "not-linearizable": 0, unknown: 0 };
     const sizes = fc.record({
       clientsCount: fc.integer({ min: 1, max: 5 }),
       operationsCount: fc.integer({ min: 1, max: 8 }),
       unknownPercent: fc.integer({ min: 0, max: 40 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(), (shape, seed) => {
         const history = withOneLie(simulatedHistory(registerShape(shape), seed), seed);
         const { verdict } = checkLinearizable(registerModel, history);

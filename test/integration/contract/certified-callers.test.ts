@@ -1,7 +1,7 @@
 /** Permissions of each kind of certificate, on each listener for clients. */
 import { get } from "node:https";
 
-import { ChannelCredentials, status } from "@grpc/grpc-js";
+import { status } from "@grpc/grpc-js";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 
 import { systemClock } from "../../../src/common/host/system-clock.js";
@@ -11,6 +11,7 @@ import { wire } from "../../../src/common/net/protocol/load.js";
 import { FakeLog, GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { Certificates, type Holder } from "../../support/security/tls/certificates.js";
+import { stockClientSettings } from "../../support/security/tls/stock-client.js";
 
 const certificates = new Certificates();
 const ends: (() => unknown)[] = [];
@@ -38,10 +39,7 @@ async function startGrpc(
   });
   ends.push(() => harness.stop());
   const clientOf = (holder?: Holder): Client => {
-    const { ca, cert, key } = certificates.clientCredentials(holder);
-    const [root, own, secret] = [ca, cert, key].map((text) => (text ? Buffer.from(text) : null));
-    const secured = ChannelCredentials.createSsl(root, secret, own);
-    const options = { "grpc.use_local_subchannel_pool": 1 };
+    const [secured, options] = stockClientSettings(certificates.clientCredentials(holder));
     const client = new wire.MasterService(`127.0.0.1:${String(harness.port)}`, secured, options);
     ends.push(() => {
       client.close();

@@ -2,7 +2,7 @@
  * "Range widening": a request that names indices or versions gets exactly those, whatever form the
  * name has.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import {
@@ -86,7 +86,7 @@ describe("index expressions in HTTP requests", () => {
         () => undefined,
       );
     await fc.assert(
-      fc.asyncProperty(expressions, async (expression) => {
+      fc.property(expressions, async (expression) => {
         expect(await seen(expression)).toEqual(wanted(expression));
       }),
       { seed: 8231, numRuns: 1500 },
@@ -183,7 +183,7 @@ describe("the gRPC API", () => {
   it("returns only the indices that a request names, with or without paging", async () => {
     const asked = fc.array(fc.constantFrom(...names, ...odd), { minLength: 1, maxLength: 5 });
     await fc.assert(
-      fc.asyncProperty(asked, fc.boolean(), async (index_names, isPaged) => {
+      fc.property(asked, fc.boolean(), async (index_names, isPaged) => {
         const answer = await harness.ok("GetClusterState", {
           index_names,
           include_indices: true,
@@ -205,7 +205,7 @@ describe("the gRPC API", () => {
   it("streams exactly the cluster state versions after a watch's from_version", async () => {
     const { version: last } = harness.controlPlane.state;
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: last - 1 }), async (from_version) => {
+      fc.property(fc.integer({ min: 1, max: last - 1 }), async (from_version) => {
         const watch = harness.watch({ from_version, cluster_uuid: "cluster-uuid" });
         await watch.untilVersion(last);
         watch.cancel();

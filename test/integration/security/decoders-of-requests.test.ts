@@ -1,5 +1,5 @@
 /** Bodies of OpenSearch's REST API and access tokens are parsed, or rejected with a reason. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "vitest";
 
 import { runToEnd } from "../../../src/common/base/steps.js";

@@ -1,5 +1,5 @@
 /** Any bytes on disk, in a snapshot or in a log entry are either parsed or rejected. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { FatalError, MasterError } from "../../../src/common/base/errors.js";

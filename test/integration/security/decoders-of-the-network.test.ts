@@ -2,7 +2,7 @@
 import { Duplex } from "node:stream";
 import { crc32, deflateSync, gzipSync } from "node:zlib";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { MasterError } from "../../../src/common/base/errors.js";

@@ -1,5 +1,6 @@
 /** Generators (fast-check) of every kind of state command, valid or not, for tests of the codec. */
-import fc, { type Arbitrary } from "fast-check";
+import * as fc from "fast-check";
+import type { Arbitrary } from "fast-check";
 
 import type { AliasAction } from "../../../src/master/state/commands/aliases.js";
 import type { Assignment } from "../../../src/master/state/commands/shard-assign.js";

@@ -215,7 +215,7 @@ function newKeys(): { readonly publicKey: KeyObject; readonly privateKey: KeyObj
 }
 
 function pemOf(key: KeyObject): string {
-  return key.export({ format: "pem", type: "pkcs8" }).toString();
+  return key.export({ format: "pem", type: "pkcs8" });
 }
 
 function refusal(text: string): FatalError {

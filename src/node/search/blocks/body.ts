@@ -12,7 +12,8 @@ const lineFeed = 0x0a;
 /** A line of a large request already follows a line feed, so its body shares that memory. */
 export function bodyOf(source: Uint8Array): Uint8Array {
   const { buffer, byteOffset } = source;
-  if (byteOffset > 0 && buffer.byteLength > Buffer.poolSize) {
+  // The pool of small buffers is a little larger than `poolSize`.
+  if (byteOffset > 0 && buffer.byteLength >= 2 * Buffer.poolSize) {
     const line = Buffer.from(buffer, byteOffset - 1, source.length + 1);
     if (line[0] === lineFeed) return line;
   }

@@ -73,7 +73,8 @@ const reused = Buffer.allocUnsafeSlow(2 ** 16);
 export function frameOf(bytes: Uint8Array, dictionary: Buffer | undefined): Buffer {
   const lengthMax = bytes.length + (bytes.length >> 7) + 128;
   const output = lengthMax <= reused.length ? reused : Buffer.allocUnsafeSlow(lengthMax);
-  const length = compressors.run(bytes, output, dictionary);
+  // After its first frame, a stream writes no frame for an empty input.
+  const length = bytes.length > 0 ? compressors.run(bytes, output, dictionary) : undefined;
   if (length !== undefined) return output.subarray(0, length);
   return zstdCompressSync(bytes, { params, ...(dictionary && { dictionary }) });
 }

@@ -1,4 +1,6 @@
 /** The messages and the shared memory between the main thread and a worker thread. */
+import { isMarkedAsUntransferable } from "node:worker_threads";
+
 import type { Failure } from "../database/failures.js";
 import type { ReadPart } from "../format-2/images.js";
 import type { Built } from "../format-2/rebuilding.js";
@@ -53,6 +55,6 @@ export function movableIn(result: unknown): ArrayBuffer[] {
 
 /** A small Buffer is a part of a pool of 64 KiB, all of which a message would copy. */
 export function withoutPool(value: unknown): unknown {
-  const isPart = value instanceof Uint8Array && value.buffer.byteLength === Buffer.poolSize;
-  return isPart && value.buffer instanceof ArrayBuffer ? new Uint8Array(value) : value;
+  const isPart = value instanceof Uint8Array && isMarkedAsUntransferable(value.buffer);
+  return isPart ? new Uint8Array(value) : value;
 }

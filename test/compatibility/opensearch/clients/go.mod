@@ -1,6 +1,6 @@
 module quidditch-master/test/opensearch/clients
 
-go 1.26.0
+go 1.27.0
 
 require github.com/opensearch-project/opensearch-go/v4 v4.8.1
 

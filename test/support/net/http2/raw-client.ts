@@ -78,7 +78,7 @@ export class RawClient {
   constructor(port: number) {
     this.socket = connect({ port, host: "127.0.0.1", noDelay: true });
     const reader = copyingFrameReader((received) => this.frames.push(received));
-    this.socket.on("data", (chunk) => {
+    this.socket.on("data", (chunk: Buffer) => {
       reader.read(chunk, 0);
       this.#wakeWaiter();
     });

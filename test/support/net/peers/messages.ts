@@ -1,5 +1,5 @@
 /** Generates Raft messages of every kind that members exchange, for tests of their encoding. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import type { Entry, Membership, Message } from "../../../../src/master/raft/types.js";
 

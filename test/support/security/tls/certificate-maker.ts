@@ -2,12 +2,17 @@
  * Builds X.509 certificates for cases that `quidditch-admin tls issue` never produces: missing key
  * usages, expired CAs, weak keys and intermediate CAs.
  */
-import { generateKeyPairSync, randomBytes, type KeyPairKeyObjectResult } from "node:crypto";
+import { generateKeyPairSync, randomBytes, type KeyObject } from "node:crypto";
 
 import * as der from "../../../../src/common/security/tls/der.js";
 
 /** Key usages (RFC 5280, 4.2.1.3) as the first byte of the bit string. */
 const keyUsageBits = { digitalSignature: 0x80, keyCertSign: 0x04, crlSign: 0x02 } as const;
+
+export interface KeyPair {
+  readonly publicKey: KeyObject;
+  readonly privateKey: KeyObject;
+}
 
 export interface CertificateOptions {
   readonly name: string; // Common name (CN) of the subject.
@@ -22,7 +27,7 @@ export interface CertificateOptions {
   /** Start and end of the validity, in days from now. Default: from -1 (yesterday) to 40. */
   readonly fromDays?: number;
   readonly toDays?: number;
-  readonly keys?: KeyPairKeyObjectResult;
+  readonly keys?: KeyPair;
   /** Serial number in hexadecimal digits, two for each byte. Default: a random positive number. */
   readonly serial?: string;
 }
@@ -31,7 +36,7 @@ export interface IssuedCertificate {
   readonly name: string;
   readonly cert: string; // PEM.
   readonly key: string; // The private key of `keys`, as PEM.
-  readonly keys: KeyPairKeyObjectResult;
+  readonly keys: KeyPair;
 }
 
 const dayMs = 86_400_000;
@@ -50,7 +55,7 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
     extensions: extensionsOf(options),
   };
   const cert = der.certificate(fields, { subject: issuer.name, ...issuer.keys });
-  const key = keys.privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  const key = keys.privateKey.export({ type: "pkcs8", format: "pem" });
   return { name, keys, cert, key };
 }
 

@@ -1,12 +1,12 @@
 /** Compares the bounded queue with an array under random operations. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { BoundedQueue } from "../../../../src/common/base/bounded-queue.js";
 
 describe("BoundedQueue", () => {
-  it("behaves like an array with a maximum length under random operations", () => {
+  it("behaves like an array with a maximum length under random operations", async () => {
     const operation = fc.constantFrom("push", "push", "push", "shift", "shift", "drain");
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(operation, { maxLength: 400, size: "max" }),
         fc.integer({ min: 1, max: 150 }),

@@ -1,5 +1,5 @@
 /** JSON that people write: no digit is lost, and each fault has a position and a remedy. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { canonicalJson } from "../../../../src/common/base/canonical-json.js";
@@ -18,8 +18,8 @@ const numberText = fc
   .map((parts) => parts.join(""));
 
 describe("parseJson", () => {
-  it("keeps every digit of a number at the top level, in arrays and in objects", () => {
-    fc.assert(
+  it("keeps every digit of a number at the top level, in arrays and in objects", async () => {
+    await fc.assert(
       fc.property(numberText, (number) => {
         for (const text of [
           number,
@@ -52,7 +52,7 @@ it("asInteger converts 1.0 to 1, but leaves 1.5 unchanged", () => {
 });
 
 describe("the JSON syntax checker", () => {
-  it("finds a syntax error in exactly the texts that JSON.parse rejects", () => {
+  it("finds a syntax error in exactly the texts that JSON.parse rejects", async () => {
     const edits = fc.array(
       fc.tuple(
         fc.nat(200),
@@ -61,7 +61,7 @@ describe("the JSON syntax checker", () => {
       ),
       { maxLength: 3 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.json({ maxDepth: 4 }), edits, (json, changes) => {
         const text = changes.reduce((before, [at, removed, added]) => {
           const place = at % (before.length + 1);
@@ -127,9 +127,9 @@ function isJson(text: string): boolean {
   }
 }
 
-it("the lossless JSON parser agrees with JSON.parse on random values", () => {
+it("the lossless JSON parser agrees with JSON.parse on random values", async () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {
       const [, value] = parseJson(`[1.0, ${text}]`) as unknown[];
       expect(JSON.stringify(value)).toBe(JSON.stringify(JSON.parse(text)));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import {
@@ -64,7 +64,7 @@ function manyKeys(count: number): Record<string, number> {
 }
 
 describe("the check for canonical JSON (sorted keys, no whitespace)", () => {
-  it("accepts exactly the texts that parsing and serializing leave unchanged", () => {
+  it("accepts exactly the texts that parsing and serializing leave unchanged", async () => {
     const insertions = fc.constantFrom(
       ...[
         "",
@@ -95,7 +95,7 @@ describe("the check for canonical JSON (sorted keys, no whitespace)", () => {
       expect(members !== undefined, text).toBe(isCanonicalByParsing(text));
       if (members !== undefined) expect(joinedMembers(new Map([...members].reverse()))).toBe(text);
     });
-    fc.assert(property, { seed: 1, numRuns: 5_000 });
+    await fc.assert(property, { seed: 1, numRuns: 5_000 });
   });
 
   it.each([
@@ -112,13 +112,13 @@ describe("the check for canonical JSON (sorted keys, no whitespace)", () => {
 });
 
 describe("processing of large JSON values", () => {
-  it("gives the same text whether it serializes in steps or all at once", () => {
+  it("gives the same text whether it serializes in steps or all at once", async () => {
     const long = "x".repeat(smallJsonLength);
     const property = fc.property(objects, objects, (one, other) => {
       const value = { ...one, z: [other, undefined, { ...other, long }], omitted: undefined };
       expect(runToEnd(canonicalJsonSteps(value, 6))).toBe(canonicalJson(value, 6));
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
   it("pauses many times while it serializes, parses, builds or sorts 20,000 keys", () => {
@@ -155,18 +155,18 @@ describe("processing of large JSON values", () => {
     expect(readsCount).toBeLessThan(30);
   });
 
-  it("returns a prefix of a value's JSON text that matches JSON.stringify", () => {
+  it("returns a prefix of a value's JSON text that matches JSON.stringify", async () => {
     const property = fc.property(objects, fc.nat(60), (value, length) => {
       const text = JSON.stringify(value);
       expect(isLongerThan(value, text.length)).toBe(false);
       expect(jsonStart(value, length)).toBe(text.slice(0, length));
     });
-    fc.assert(property, { seed: 1, numRuns: 1_000 });
+    await fc.assert(property, { seed: 1, numRuns: 1_000 });
   });
 });
 
 describe("jsonTextSteps", () => {
-  it("writes the same text as JSON.stringify", () => {
+  it("writes the same text as JSON.stringify", async () => {
     const long = `${"\\".repeat(smallJsonLength)}"\\`;
     const members = Array.from({ length: 5000 }, (_, at) => `"${5000 - at}":[1.0]`);
     const wide = runToEnd(parseJsonSteps(`{${members.join()}}`));
@@ -176,7 +176,7 @@ describe("jsonTextSteps", () => {
       expect(runToEnd(jsonTextSteps(value))).toBe(text);
       expect(JSON.stringify(runToEnd(parseJsonSteps(text)))).toBe(text);
     });
-    fc.assert(property, { seed: 1, numRuns: 10 });
+    await fc.assert(property, { seed: 1, numRuns: 10 });
   });
 
   it("can pause within a long list", () => {

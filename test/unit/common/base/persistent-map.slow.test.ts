@@ -1,5 +1,5 @@
 /** The persistent map beside a plain Map, with keys that share hashes and paths. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AssertionError } from "../../../../src/common/base/assert.js";
 import { PersistentMap } from "../../../../src/common/base/persistent-map.js";
@@ -49,8 +49,8 @@ describe("PersistentMap", () => {
     expect(new Set(colliding.map(hashOf)).size).toBe(groups.length);
   });
 
-  it("matches a built-in Map in every version that random changes produce", () => {
-    fc.assert(
+  it("matches a built-in Map in every version that random changes produce", async () => {
+    await fc.assert(
       fc.property(operations, (list) => {
         const plain = new Map<string, number>();
         let map = PersistentMap.empty<number>();
@@ -82,8 +82,8 @@ describe("PersistentMap", () => {
     );
   });
 
-  it("iterates in the same order regardless of the order of insertion", () => {
-    fc.assert(
+  it("iterates in the same order regardless of the order of insertion", async () => {
+    await fc.assert(
       fc.property(
         operations,
         fc.shuffledSubarray(keys, { minLength: keys.length }),

@@ -1,5 +1,5 @@
 /** Bodies in CBOR and Smile have the content of the same JSON. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { runToEnd } from "../../../../src/common/base/steps.js";
@@ -17,8 +17,8 @@ const formats = [
 ] as const;
 
 describe.each(formats)("the %s format", (format, toJson) => {
-  it("preserves any JSON value in a round trip", () => {
-    fc.assert(
+  it("preserves any JSON value in a round trip", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ stringUnit: "binary" }), (value) => {
         const text = toJson(encodedWhole(value, format, false));
         expect(JSON.parse(text)).toEqual(JSON.parse(JSON.stringify(value)));

@@ -1,5 +1,5 @@
 /** Messages between members through the real wire form: equal, or refused by the field's name. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { MasterError } from "../../../../src/common/base/errors.js";
@@ -31,8 +31,8 @@ function refusedField(run: () => unknown): unknown {
 }
 
 describe("the codec of Raft messages", () => {
-  it("round-trips every kind of message", () => {
-    fc.assert(
+  it("round-trips every kind of message", async () => {
+    await fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 20 }), (messages) => {
         expect(comparable(messagesThroughWire(messages))).toEqual(comparable(messages));
       }),

@@ -1,5 +1,5 @@
 /** Membership messages survive encoding unchanged, or are rejected with the name of the field. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { MasterError } from "../../../../src/common/base/errors.js";
@@ -136,19 +136,19 @@ function resultBack(outcome: AdministerResult): AdministerResult {
 }
 
 describe("a Raft membership message", () => {
-  it("is unchanged after encoding and decoding", () => {
-    const same = <T>(arbitrary: fc.Arbitrary<T>, back: (value: T) => T): void => {
-      fc.assert(
+  it("is unchanged after encoding and decoding", async () => {
+    const same = async <T>(arbitrary: fc.Arbitrary<T>, back: (value: T) => T): Promise<void> => {
+      await fc.assert(
         fc.property(arbitrary, (value) => {
           expect(back(value)).toEqual(value);
         }),
         { seed: 1 },
       );
     };
-    same(probe, probeBack);
-    same(administerCall, callBack);
-    same(result, resultBack);
-    fc.assert(
+    await same(probe, probeBack);
+    await same(administerCall, callBack);
+    await same(result, resultBack);
+    await fc.assert(
       fc.property(report, (value) => {
         const bytes = Stream.requestSerialize({ report: encodeReport(value) });
         const frame = Stream.requestDeserialize(bytes);

@@ -1,5 +1,5 @@
 /** The log of one member: appends, conflicts, limits, compaction, snapshots and durability. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { compactedLogBytesMax } from "../../../../src/master/raft/limits.js";
 import { RaftLog } from "../../../../src/master/raft/log.js";
@@ -159,9 +159,9 @@ describe("the backward search of the log for a given term", () => {
     expect(logOf(terms).findConflictByTerm(from, term).logIndex).toBe(expected);
   });
 
-  it("gives the same result as a linear search", () => {
+  it("gives the same result as a linear search", async () => {
     const terms = fc.array(fc.integer({ min: 1, max: 6 }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(terms, fc.nat(12), fc.nat(7), (unsorted, from, term) => {
         const log = logOf([...unsorted].sort((a, b) => a - b));
         let expected = Math.min(from, log.lastLogIndex);

@@ -1,5 +1,5 @@
 /** The encoding of membership changes: one value has one form, and damage is never accepted as another. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { membershipStepCountMax } from "../../../../src/master/raft/limits.js";
 import {
@@ -24,8 +24,8 @@ const change: fc.Arbitrary<MembershipChange> = fc.record({
 });
 
 describe("the membership change codec", () => {
-  it("decodes an encoded change unchanged", () => {
-    fc.assert(
+  it("decodes an encoded change unchanged", async () => {
+    await fc.assert(
       fc.property(change, (value) => {
         expect(decodeMembershipChange(encodeMembershipChange(value))).toEqual(value);
       }),
@@ -33,8 +33,8 @@ describe("the membership change codec", () => {
     );
   });
 
-  it("rejects input that is truncated or has trailing bytes", () => {
-    fc.assert(
+  it("rejects input that is truncated or has trailing bytes", async () => {
+    await fc.assert(
       fc.property(change, fc.nat(), (value, at) => {
         const bytes = encodeMembershipChange(value);
         expect(decodeMembershipChange(bytes.slice(0, at % bytes.length))).toBeUndefined();
@@ -44,8 +44,8 @@ describe("the membership change codec", () => {
     );
   });
 
-  it("accepts only one encoding of each change", () => {
-    fc.assert(
+  it("accepts only one encoding of each change", async () => {
+    await fc.assert(
       fc.property(change, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, at, flip) => {
         const bytes = encodeMembershipChange(value);
         const position = at % bytes.length;
@@ -57,8 +57,8 @@ describe("the membership change codec", () => {
     );
   });
 
-  it("never throws when it decodes random bytes", () => {
-    fc.assert(
+  it("never throws when it decodes random bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         const decoded = decodeMembershipChange(bytes);
         if (decoded !== undefined) expect(isEncodable(decoded)).toBe(true);

@@ -1,5 +1,5 @@
 /** Membership changes: tables of valid and refused ones, and properties of any sequence. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   allMembers,
@@ -110,7 +110,7 @@ describe("applying a membership change", () => {
     expect(show(changeMembership(three, change))).toBe(expected);
   });
 
-  it("keeps the membership valid after any sequence of changes", () => {
+  it("keeps the membership valid after any sequence of changes", async () => {
     const step = fc.record({
       kind: fc.constantFrom(...Object.values(kinds)),
       member: fc.integer({ min: 1, max: 6 }),
@@ -120,7 +120,7 @@ describe("applying a membership change", () => {
       steps: fc.array(step, { maxLength: 4 }),
       context: fc.constant(context),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
         let membership = three;
         for (const one of changes) {
@@ -137,12 +137,12 @@ describe("applying a membership change", () => {
     );
   });
 
-  it("reaches the same result with one joint change as with single steps", () => {
+  it("reaches the same result with one joint change as with single steps", async () => {
     const step = fc.record({
       kind: fc.constantFrom("addVoter" as const, "addLearner", "remove"),
       member: fc.integer({ min: 2, max: 7 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 6 }), (steps) => {
         let single = three;
         for (const one of steps) {

@@ -1,5 +1,5 @@
 /** Quorum arithmetic against tables and against a naive counting of the same question. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { committedIndex, majorityCount, voteResult } from "../../../../src/master/raft/quorum.js";
 import type { VoteOutcome } from "../../../../src/master/raft/quorum.js";
@@ -87,10 +87,10 @@ describe("the commit index of a set of voters", () => {
     expect(committedIndex(row.voters, row.outgoing, ackedOf(row.acked))).toBe(row.expected);
   });
 
-  it("agrees with a naive implementation for random voters and acknowledgements", () => {
+  it("agrees with a naive implementation for random voters and acknowledgements", async () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { maxLength: 9 });
     const acks = fc.dictionary(fc.integer({ min: 1, max: 12 }).map(String), fc.nat(6));
-    fc.assert(
+    await fc.assert(
       fc.property(members, members, acks, (voters, outgoing, acked) => {
         const of = (member: number): number | undefined => acked[String(member)];
         const naive = Math.min(naiveCommitted(voters, of), naiveCommitted(outgoing, of));
@@ -186,10 +186,10 @@ describe("the result of an election", () => {
     expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
   });
 
-  it("follows the same majority rule as the commit index, for random voters and votes", () => {
+  it("follows the same majority rule as the commit index, for random voters and votes", async () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 7 });
     const cast = fc.dictionary(fc.integer({ min: 1, max: 9 }).map(String), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(members, members, cast, (voters, outgoing, votes) => {
         const of = (member: number): boolean | undefined => votes[String(member)];
         const granted = (member: number): number => (of(member) === true ? 1 : 0);

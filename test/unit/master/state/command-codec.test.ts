@@ -1,5 +1,6 @@
 /** Commands as text: canonical, exact both ways, and strict about everything unknown. */
-import fc, { type Arbitrary } from "fast-check";
+import * as fc from "fast-check";
+import type { Arbitrary } from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   canonicalCommand,
@@ -173,8 +174,8 @@ describe("the codec of cluster state commands", () => {
 describe("encoding a cluster state command for the Raft log", () => {
   const kinds = Object.entries(commandArbitraries) as readonly [string, Arbitrary<Command>][];
 
-  it.each(kinds)("is lossless for random commands of type %s", (_, arbitrary) => {
-    fc.assert(
+  it.each(kinds)("is lossless for random commands of type %s", async (_, arbitrary) => {
+    await fc.assert(
       fc.property(arbitrary, (command) => {
         const { text, canonical } = canonicalCommand(command);
         const decoded = decodeCommand(text);

@@ -1,5 +1,5 @@
 /** Compares the optimized merge of mappings with a plain merge. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { apply } from "../../../../src/master/state/commands.js";
@@ -11,7 +11,7 @@ import {
 import { indexCreate } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-it("the state machine's optimized mapping merge gives the same result as a plain merge, for random mappings", () => {
+it("the state machine's optimized mapping merge gives the same result as a plain merge, for random mappings", async () => {
   const { group } = fc.letrec<{ group: Record<string, unknown>; fields: object }>((tie) => ({
     fields: fc.dictionary(
       fc.constantFrom("a", "b", "9", "10"),
@@ -57,5 +57,5 @@ it("the state machine's optimized mapping merge gives the same result as a plain
       expect(actual).toBe("problem" in expected ? expected.problem : mappingText(expected.merged));
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });

@@ -2,7 +2,7 @@
  * Random histories: whatever commands come in whatever order, the invariants hold, apply is
  * deterministic, and the hash kept up from changes is the hash of the whole (see StateFixture).
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Command } from "../../../../src/master/state/commands.js";
 import type { ShardFailedItem } from "../../../../src/master/state/commands/shard-reports.js";
@@ -421,8 +421,8 @@ describe("random sequences of cluster state commands", () => {
   const events = new Set<string>();
   const outcomes = new Set<string>();
 
-  it("cause only allowed state transitions of shard copies", () => {
-    fc.assert(
+  it("cause only allowed state transitions of shard copies", async () => {
+    await fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
         const cluster = StateFixture.withNodes(4);
         cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c" });

@@ -1,5 +1,5 @@
 /** Random guesses and requests of clients for the same few fields. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { runToEnd } from "../../../../src/common/base/steps.js";
@@ -35,8 +35,8 @@ function typesOf({ mappings }: IndexRecord, withGuesses: boolean): string[] {
     .map(({ name, field }) => `${name} ${typeOf(field)}`);
 }
 
-it("a guess changes no type, and fails no request that would succeed without guesses", () => {
-  fc.assert(
+it("a guess changes no type, and fails no request that would succeed without guesses", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20, size: "max" }), (steps) => {
       const cluster = new StateFixture();
       cluster.upgrade();

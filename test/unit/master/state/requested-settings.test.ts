@@ -2,7 +2,7 @@
  * The table of settings: what it accepts has an effect or is said to have none, and is documented.
  */
 import { readFileSync, readdirSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { editDistance } from "../../../../src/common/base/edit-distance.js";
@@ -173,7 +173,7 @@ describe("validation of settings", () => {
     expect(unused, "read these settings with `settingValue`").toEqual([]);
   });
 
-  it("a setting name with up to two typos is rejected with a suggested name", () => {
+  it("a setting name with up to two typos is rejected with a suggested name", async () => {
     const letter = fc.constantFrom("a", "e", "x", "_", ".");
     const edit = fc.record({
       at: fc.nat(),
@@ -191,7 +191,7 @@ describe("validation of settings", () => {
         else expect(judged).toMatch(/nearest known name is \[|is a setting of/);
       },
     );
-    fc.assert(property, { seed: 9, numRuns: 300 });
+    await fc.assert(property, { seed: 9, numRuns: 300 });
   });
 
   it.each([

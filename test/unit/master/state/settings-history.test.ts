@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { clusterSettingsConflict } from "../../../../src/master/state/settings/allocation-settings.js";
@@ -179,7 +179,7 @@ describe("the history of cluster settings", () => {
     expect(cluster.state.settings).toEqual({ a: "209" });
   });
 
-  it("allows the last change to be reverted after any random sequence of changes", () => {
+  it("allows the last change to be reverted after any random sequence of changes", async () => {
     const value = fc.constantFrom(null, "80%", "88%", "92%", "94%");
     const step = fc.record({
       changes: fc.dictionary(fc.constantFrom(low, high, "a"), value, { noNullPrototype: true }),
@@ -201,6 +201,6 @@ describe("the history of cluster settings", () => {
         expect(clusterSettingsConflict(cluster.state.settings)).toBeUndefined();
       }
     });
-    fc.assert(property, { numRuns: 60, seed: 30 });
+    await fc.assert(property, { numRuns: 60, seed: 30 });
   });
 });

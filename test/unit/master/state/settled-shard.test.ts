@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import {
@@ -58,12 +58,12 @@ describe("the fast-path decoder for stored shard records", () => {
     for (const shard of others) expect(readAgain(shard)).toBeUndefined();
   });
 
-  it("agrees with the general decoder on shards with random IDs", () => {
+  it("agrees with the general decoder on shards with random IDs", async () => {
     const name = fc.oneof(fc.string({ unit: "binary", maxLength: 6 }), fc.constantFrom("a", "b"));
     const copies = fc.array(fc.tuple(fc.nat(3), fc.constantFrom("primary", "replica"), name), {
       maxLength: 3,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(copies, fc.nat(), (of, version) => {
         const shard = shardOf(
           of.map(([slot, role, id]) => started(slot, role, id)),

@@ -1,5 +1,5 @@
 /** Data streams in the state. After each command, the fixture checks the write index. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { restoredFields } from "../../../../src/master/api/operations/adoption-plan.js";
@@ -202,7 +202,7 @@ describe("a data stream", () => {
     expect(cluster.index(second).lifecycle?.paused).toBeUndefined();
   });
 
-  it("has one write index after any order of commands", () => {
+  it("has one write index after any order of commands", async () => {
     const base = withStream();
     const accepted = new Set<number>();
     const move = fc.tuple(fc.nat(7), fc.integer({ min: 1, max: 4 }));
@@ -224,7 +224,7 @@ describe("a data stream", () => {
         if (cluster.apply(commands[choice] ?? deletion).result.ok) accepted.add(choice);
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 40 });
+    await fc.assert(property, { seed: 1, numRuns: 40 });
     expect(accepted.size).toBe(8);
   });
 });

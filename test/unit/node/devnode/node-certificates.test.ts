@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { connect } from "node:tls";
 
-import { credentials } from "@grpc/grpc-js";
 import { afterAll, afterEach, beforeEach, expect, it, vi } from "vitest";
 
 import { createNodeServer, openPort } from "../../../../src/node/library/network/server.js";
@@ -12,6 +11,7 @@ import { filesPollMs } from "../../../../src/common/security/tls/limits.js";
 import { wire } from "../../../../src/common/net/protocol/load.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { Certificates, type Holder } from "../../../support/security/tls/certificates.js";
+import { stockClientSettings } from "../../../support/security/tls/stock-client.js";
 
 const certificates = new Certificates();
 const ends: (() => unknown)[] = [];
@@ -53,10 +53,7 @@ type Client = InstanceType<typeof wire.DocumentService>;
 
 /** A client of another gRPC library, with the certificate of `holder` or without any. */
 function clientOf(holder: Holder | undefined): Client {
-  const { ca, cert, key } = certificates.clientCredentials(holder);
-  const bytes = (text: string | undefined): Buffer | null => (text ? Buffer.from(text) : null);
-  const secured = credentials.createSsl(bytes(ca), bytes(key), bytes(cert));
-  const options = { "grpc.use_local_subchannel_pool": 1 };
+  const [secured, options] = stockClientSettings(certificates.clientCredentials(holder));
   const client = new wire.DocumentService(`127.0.0.1:${String(port)}`, secured, options);
   ends.push(() => {
     client.close();

@@ -1,5 +1,5 @@
 /** The parts of the search page that need no browser. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { fieldCompletion, typedWordOf } from "../../../../src/node/page/model/completion.js";
@@ -37,17 +37,19 @@ describe("typed times", () => {
     },
   );
 
-  it("give at most 100 bars", () => {
+  it("give at most 100 bars", async () => {
     const hasFewBars = (toMs: number): boolean =>
       toMs / barsOf({ fromMs: 0, toMs }, true).intervalMs <= 100;
     expect(
-      fc.sample(fc.integer({ min: 1, max: 2 ** 45 }), { seed: 1, numRuns }).every(hasFewBars),
+      (await fc.sample(fc.integer({ min: 1, max: 2 ** 45 }), { seed: 1, numRuns })).every(
+        hasFewBars,
+      ),
     ).toBe(true);
   });
 });
 
-it("an address returns its view", () => {
-  for (const one of fc.sample(text, { seed: 1, numRuns })) {
+it("an address returns its view", async () => {
+  for (const one of await fc.sample(text, { seed: 1, numRuns })) {
     const view: View = {
       ...firstView,
       q: one,
@@ -60,8 +62,8 @@ it("an address returns its view", () => {
   }
 });
 
-it("integers keep their digits at each place of a response", () => {
-  for (const number of fc.sample(fc.bigInt({ min: -(2n ** 64n), max: 2n ** 64n }), {
+it("integers keep their digits at each place of a response", async () => {
+  for (const number of await fc.sample(fc.bigInt({ min: -(2n ** 64n), max: 2n ** 64n }), {
     seed: 1,
     numRuns,
   })) {
@@ -79,14 +81,16 @@ it("a field has the same values by its name as in the list of all values", () =>
   }
 });
 
-it("no text begins a formula, whichever separator a spreadsheet uses", () => {
-  for (const one of fc.sample(text, { seed: 1, numRuns }))
+it("no text begins a formula, whichever separator a spreadsheet uses", async () => {
+  for (const one of await fc.sample(text, { seed: 1, numRuns }))
     expect(csvRowOf([[one]])).not.toMatch(/(^|[;\t\n])[" ]*[=+\-@]/);
   expect(csvRowOf([[-5], ["-5"], undefined, ["a", 'b"']])).toBe(`-5,"'-5","","a, b"""\r\n`);
 });
 
-it("a completed name is read back as that field", () => {
-  for (const field of fc.sample(text, { seed: 1, numRuns }).filter((one) => /^[^\n]+$/.test(one)))
+it("a completed name is read back as that field", async () => {
+  for (const field of (await fc.sample(text, { seed: 1, numRuns })).filter((one) =>
+    /^[^\n]+$/.test(one),
+  ))
     expect(typedWordOf(`a AND (${fieldCompletion(field)}"w x`)).toMatchObject({
       field,
       prefix: "w x",

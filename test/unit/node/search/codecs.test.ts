@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import { zstdDecompressSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { parseJson } from "../../../../src/common/base/exact-number.js";
 import { findJsonFault } from "../../../../src/common/base/json-fault.js";
@@ -169,11 +169,11 @@ it("the hash of a key is that of release 0.7, so that their distinct counts can 
   }
 });
 
-it("keys sort like their numbers, and keep all digits", () => {
+it("keys sort like their numbers, and keep all digits", async () => {
   const edges = [0n, 2n ** 53n, 2n ** 63n, 2n ** 64n - 2049n].flatMap((edge) =>
     [-2049n, -1025n, -1n, 0n, 1n, 1025n, 2048n].flatMap((step) => [edge + step, -edge - step]),
   );
-  const random = fc.sample(
+  const random = await fc.sample(
     fc.oneof(fc.double({ noNaN: true }), fc.integer(), fc.bigInt(-(2n ** 63n), 2n ** 64n)),
     { seed: 1, numRuns: 2000 },
   );

@@ -1,5 +1,5 @@
 /** The node's codec for documents over gRPC, compared with the general one. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { RestError } from "../../../../src/common/rest/errors.js";
@@ -23,13 +23,13 @@ function generalBytesOf(source: string): Buffer | undefined {
   ).document;
 }
 
-it("a source has the bytes of the general codec, and is read back", () => {
+it("a source has the bytes of the general codec, and is read back", async () => {
   const property = fc.property(sources, (source) => {
     const bytes = structOfSource(source);
     expect(bytes).toEqual(generalBytesOf(source));
     expect(JSON.parse(sourceOfStruct(bytes).toString())).toEqual(JSON.parse(source));
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });
 
 it.each(["0", "[0]", '{"":0}', '"\\ud800"', '"語"', `${"[".repeat(40)}1e20${"]".repeat(40)}`])(
@@ -49,7 +49,7 @@ it("a number that JSON lacks is rejected", () => {
   expect(() => sourceOfStruct(structOfSource('{"a":1e999}'))).toThrow("not a valid number");
 });
 
-it("a request keeps its names and documents", () => {
+it("a request keeps its names and documents", async () => {
   const property = fc.property(text, fc.integer(), text, sources, (name, shard, id, source) => {
     const place = { index_name: name, shard_id: shard };
     const sent = { doc_id: id, document: plainStructOf(source) };
@@ -60,10 +60,10 @@ it("a request keeps its names and documents", () => {
     const { items, ...rest } = decodeBulkRequest(bulk);
     expect([rest, ...items]).toEqual([place, item, { doc_id: "" }]);
   });
-  fc.assert(property, { seed: 2, numRuns: 50 });
+  await fc.assert(property, { seed: 2, numRuns: 50 });
 });
 
-it("a damaged Struct gives JSON or an error for the client", () => {
+it("a damaged Struct gives JSON or an error for the client", async () => {
   const property = fc.property(sources, fc.nat(), fc.nat(255), (source, at, byte) => {
     const bytes = structOfSource(`{"a":${source}}`);
     expect(() => sourceOfStruct(bytes.subarray(0, -1))).toThrow(RestError);
@@ -74,5 +74,5 @@ it("a damaged Struct gives JSON or an error for the client", () => {
       return error instanceof RestError;
     }
   });
-  fc.assert(property, { seed: 3, numRuns: 500 });
+  await fc.assert(property, { seed: 3, numRuns: 500 });
 });

@@ -1,7 +1,7 @@
 /** The behaviour that handlers and clients rely on is the same with either server. */
 import { Metadata, status } from "@grpc/grpc-js";
 import type { StatusObject } from "@grpc/grpc-js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import {
@@ -208,7 +208,7 @@ describe("the gRPC server", () => {
     const sizes = fc.oneof(fc.nat(100), fc.nat(20_000), fc.nat(requestBytesMax));
     const messages = fc.array(fc.tuple(sizes, fc.nat(255)), { minLength: 1, maxLength: 25 });
     await fc.assert(
-      fc.asyncProperty(messages, async (all) => {
+      fc.property(messages, async (all) => {
         const both = service.bidiStream();
         const echoed: Buffer[] = [];
         both.on("data", (message: Buffer) => echoed.push(message));

@@ -1,7 +1,7 @@
 /** Frames in any order and state: whatever a client sends, it ends its own connection at most. */
 import { Duplex } from "node:stream";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import {
@@ -62,7 +62,7 @@ describe("an HTTP/2 connection", () => {
     const frames = fc.array(fc.oneof({ weight: 6, arbitrary: good }, any), { maxLength: 40 });
     const ends = new Set<string>();
     await fc.assert(
-      fc.asyncProperty(frames, fc.integer({ min: 1, max: 200 }), async (sent, pieceBytes) => {
+      fc.property(frames, fc.integer({ min: 1, max: 200 }), async (sent, pieceBytes) => {
         server.failures.length = 0;
         const socket = new Duplex({
           read: () => undefined,

@@ -2,7 +2,7 @@
 import { createServer, connect as connectHttp2, type IncomingHttpHeaders } from "node:http2";
 import type { AddressInfo } from "node:net";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import {
@@ -204,7 +204,7 @@ describe("HPACK compatibility with node:http2", () => {
 
   it("this project's decoder reads random headers that Node.js encoded", async () => {
     await fc.assert(
-      fc.asyncProperty(blocks, async (requests) => {
+      fc.property(blocks, async (requests) => {
         seen.length = 0;
         const session = connectHttp2(`http://127.0.0.1:${String(server.port)}`);
         for (const headers of requests) {
@@ -223,7 +223,7 @@ describe("HPACK compatibility with node:http2", () => {
 
   it("Node.js reads random headers that this project's encoder wrote", async () => {
     await fc.assert(
-      fc.asyncProperty(blocks, async (requests) => {
+      fc.property(blocks, async (requests) => {
         received.length = 0;
         const client = RawClient.withPreface(nodePort);
         for (const [n, headers] of requests.entries()) {

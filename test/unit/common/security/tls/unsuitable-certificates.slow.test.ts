@@ -1,5 +1,5 @@
 /** Unsuitable certificates of a master: at its start, when they are renewed, and in `config check`. */
-import { generateKeyPairSync, X509Certificate, type KeyPairKeyObjectResult } from "node:crypto";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { exitCode } from "../../../../../src/common/base/errors.js";
@@ -11,6 +11,7 @@ import {
   newCertificate,
   type CertificateOptions,
   type IssuedCertificate,
+  type KeyPair,
 } from "../../../../support/security/tls/certificate-maker.js";
 import {
   intermediateCa as intermediate,
@@ -35,7 +36,7 @@ function filesOf({ cert, key }: IssuedCertificate): FileContents {
   return { cert, key };
 }
 
-function keyed(keys: KeyPairKeyObjectResult): FileContents {
+function keyed(keys: KeyPair): FileContents {
   return filesOf(issued({ keys }));
 }
 
@@ -48,9 +49,12 @@ const renewal = issued();
 const newCa = newCertificate({ name: "root", isCa: true });
 const strangeCa = newCertificate({ name: "stranger", isCa: true });
 const selfSigned = issued({ issuer: undefined });
-const lockedKey = good.keys.privateKey
-  .export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "a" })
-  .toString();
+const lockedKey = good.keys.privateKey.export({
+  type: "pkcs8",
+  format: "pem",
+  cipher: "aes-256-cbc",
+  passphrase: "a",
+});
 
 /** With the reason, and a part of the advice or the command. */
 const unusable: readonly (readonly [

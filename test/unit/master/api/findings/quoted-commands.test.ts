@@ -4,14 +4,14 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { commandFor, commandLine } from "../../../../../src/common/base/text.js";
 
-it("a shell reads each value in a suggested command as one unchanged word", () => {
+it("a shell reads each value in a suggested command as one unchanged word", async () => {
   const unit = fc.constantFrom(...Array.from("ab é$(`'\"\\;&|<>*?~#!{}[]=\n"));
-  const names = fc.sample(fc.string({ unit, minLength: 1 }), { seed: 1, numRuns: 300 });
+  const names = await fc.sample(fc.string({ unit, minLength: 1 }), { seed: 1, numRuns: 300 });
   const script = names.map((name) => commandLine`printf '%s\\0' ${name}`).join("\n");
   const words = execFileSync("sh", { input: script, encoding: "utf8" }).split("\0");
   expect(words.slice(0, -1)).toEqual(names);

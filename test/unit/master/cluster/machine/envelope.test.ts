@@ -1,5 +1,5 @@
 /** The envelope around log entries is decoded exactly as written, or rejected. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import {
@@ -31,8 +31,8 @@ function plain(envelope: Envelope): unknown {
 }
 
 describe("a log entry's envelope (header and payload)", () => {
-  it("is decoded unchanged from any offset in a buffer", () => {
-    fc.assert(
+  it("is decoded unchanged from any offset in a buffer", async () => {
+    await fc.assert(
       fc.property(envelopes, fc.nat(9), (envelope, shift) => {
         const bytes = encodeEnvelope(envelope);
         const moved = new Uint8Array(bytes.length + shift);
@@ -43,8 +43,8 @@ describe("a log entry's envelope (header and payload)", () => {
     );
   });
 
-  it("is encoded into a buffer of exactly its own size", () => {
-    fc.assert(
+  it("is encoded into a buffer of exactly its own size", async () => {
+    await fc.assert(
       fc.property(envelopes, (envelope) => {
         const bytes = encodeEnvelope(envelope);
         expect(bytes.buffer.byteLength).toBe(bytes.length);
@@ -53,8 +53,8 @@ describe("a log entry's envelope (header and payload)", () => {
     );
   });
 
-  it("is rejected if truncated anywhere before the payload", () => {
-    fc.assert(
+  it("is rejected if truncated anywhere before the payload", async () => {
+    await fc.assert(
       fc.property(envelopes, (envelope) => {
         const bytes = encodeEnvelope(envelope);
         const payloadAt = bytes.length - envelope.payload.length;
@@ -66,8 +66,8 @@ describe("a log entry's envelope (header and payload)", () => {
     );
   });
 
-  it("is either rejected or decoded exactly as stored if a header byte is corrupted", () => {
-    fc.assert(
+  it("is either rejected or decoded exactly as stored if a header byte is corrupted", async () => {
+    await fc.assert(
       fc.property(envelopes, fc.nat(headBytes - 1), fc.nat(255), (envelope, at, value) => {
         const bytes = encodeEnvelope(envelope);
         bytes[at] = value;

@@ -1,5 +1,5 @@
 /** The plan of a new log stops every master that could continue the old one. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import {
@@ -41,7 +41,7 @@ const surveys = fc
     return { ringSize, slots, snapshot: undefined, leasePosition, masters };
   });
 
-it("rebuilding a damaged cluster state log blocks all appends to the damaged log", () => {
+it("rebuilding a damaged cluster state log blocks all appends to the damaged log", async () => {
   const property = fc.property(surveys, fc.constantFrom(ringSize, 1000), (survey, gapCount) => {
     const plan = planNewLog(survey, gapCount);
     const writes = [plan.claim, ...plan.fences];
@@ -64,7 +64,7 @@ it("rebuilding a damaged cluster state log blocks all appends to the damaged log
     expect(new Set(writes.map(({ position }) => position % ringSize)).size).toBe(writes.length);
     expect([isFenced(survey, plan), isFenced(after, plan)]).toEqual([false, true]);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 it("a second attempt to rebuild the cluster state log skips the positions that the first one used", () => {

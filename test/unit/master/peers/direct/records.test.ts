@@ -1,7 +1,7 @@
 /** Records on a plain connection either arrive intact, however they are split, or are rejected. */
 import { crc32 } from "node:zlib";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { MasterError } from "../../../../../src/common/base/errors.js";
@@ -100,8 +100,8 @@ function sealed(body: Buffer): Buffer {
 }
 
 describe("the codec for Raft messages over raw TCP", () => {
-  it("round-trips every kind of message, however the bytes are split", () => {
-    fc.assert(
+  it("round-trips every kind of message, however the bytes are split", async () => {
+    await fc.assert(
       fc.property(records, records, fc.array(fc.nat(2000)), (first, second, cuts) => {
         const bytes = Buffer.concat([frameOf(first), frameOf(second)]);
         const places = [...cuts.filter((cut) => cut < bytes.length), 0, bytes.length];
@@ -113,8 +113,8 @@ describe("the codec for Raft messages over raw TCP", () => {
     );
   });
 
-  it("round-trips messages that arrive one byte at a time", () => {
-    const [sent = []] = fc.sample(fc.array(record, { minLength: 30, maxLength: 30 }), {
+  it("round-trips messages that arrive one byte at a time", async () => {
+    const [sent = []] = await fc.sample(fc.array(record, { minLength: 30, maxLength: 30 }), {
       seed: 2,
       numRuns: 1,
     });
@@ -127,8 +127,8 @@ describe("the codec for Raft messages over raw TCP", () => {
     expect(comparable(receive(single))).toEqual(comparable(sent));
   });
 
-  it("decodes the same Raft messages as the gRPC codec", () => {
-    fc.assert(
+  it("decodes the same Raft messages as the gRPC codec", async () => {
+    await fc.assert(
       fc.property(message, (one) => {
         const plain = receive([frameOf([one])]);
         expect(comparable(plain)).toEqual(comparable(messagesThroughWire([one])));
@@ -137,8 +137,8 @@ describe("the codec for Raft messages over raw TCP", () => {
     );
   });
 
-  it("delivers no messages from an incomplete frame or a frame with a flipped bit", () => {
-    const [sent = []] = fc.sample(records, { seed: 4, numRuns: 1 });
+  it("delivers no messages from an incomplete frame or a frame with a flipped bit", async () => {
+    const [sent = []] = await fc.sample(records, { seed: 4, numRuns: 1 });
     const frame = frameOf(sent);
     for (let at = 0; at < frame.length; at += 1) {
       expect(receive([frame.subarray(0, at)])).toEqual([]);

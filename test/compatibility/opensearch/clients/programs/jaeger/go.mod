@@ -1,6 +1,6 @@
 module quidditch-master/test/programs/jaeger
 
-go 1.26.0
+go 1.27.0
 
 require github.com/jaegertracing/jaeger v1.62.0
 
