@@ -40,7 +40,7 @@ export async function createAndLockDirectory(path: string): Promise<ProcessLock>
  */
 function lockWithoutWriting(file: string): ProcessLock | undefined {
   try {
-    // Programs that use this library can run on a version of Node.js without this module.
+    // Programs that use this library can run with `--no-experimental-sqlite`.
     const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
     const database = new DatabaseSync(file);
     try {

@@ -40,8 +40,8 @@ exports.run = (entryFile) => {
 
 /**
  * Gives the process the name of its program in `top`, `ps -o comm` and `ss -p`. The title must be
- * set again, because Node applies `--title` and then renames the main thread to `MainThread`. The
- * kernel keeps 15 characters of the name.
+ * set again, because Node applies `--title` and then renames the main thread. The kernel keeps 15
+ * characters of the name.
  */
 function nameProcess() {
   const isTitled = process.execArgv.some((option) => option.startsWith("--title="));

@@ -6,6 +6,12 @@ set -eu
 here=$(dirname -- "$(readlink -f -- "$0")")
 unit=quidditch-master.service
 
+"$here/usr/lib/quidditch-master/dist/node" --version > /dev/null || {
+  echo "Nothing was changed, because the Node.js of this tarball cannot run here." >&2
+  echo "Install libatomic (libatomic1 on Debian), and use the tarball for $(uname -m)." >&2
+  exit 1
+}
+
 # Leftover modules of an older release could be loaded instead of the new ones.
 rm -rf /usr/lib/quidditch-master
 cp -R --no-dereference --preserve=mode,timestamps "$here/usr" /

@@ -284,4 +284,16 @@ describe("installation from a release package", () => {
     expect(stdout).toMatch(/dist\nnode_modules\npackage.json\nproto\nenabled\nquidditch-master \d/);
     expect(stdout).toContain("master.yml\nnode.yml\n");
   });
+
+  it("the tarball's installer changes nothing if the new Node.js cannot run", async (context) => {
+    if (missing !== undefined) skipOptional(context, missing);
+    const said = await onMachine(`
+        mkdir -p /usr/lib/quidditch-master /root/new
+        touch /usr/lib/quidditch-master/old.js
+        tar -xzf ${tarball} -C /root/new --strip-components 1
+        printf '#!/bin/sh\\nexit 127\\n' > /root/new/usr/lib/quidditch-master/dist/node
+        /root/new/install.sh || echo "status $?"
+        ls /usr/lib/quidditch-master`);
+    expect(said).toMatch(/Nothing was changed.*libatomic.*\nstatus 1\nold.js\n$/s);
+  });
 });

@@ -62,10 +62,12 @@ export class SharedPortServer extends Server {
       socket.off("error", onError);
     };
     const onReadable = (): void => {
-      const chunk = socket.read() as Buffer | null;
-      if (chunk === null) return;
-      opening = Buffer.concat([opening, chunk]);
-      if (opening[0] === directFirstByte && opening.length < openingBytes) return;
+      // A read returns one chunk, and no new event comes for the others that are waiting.
+      do {
+        const chunk = socket.read() as Buffer | null;
+        if (chunk === null) return;
+        opening = Buffer.concat([opening, chunk]);
+      } while (opening[0] === directFirstByte && opening.length < openingBytes);
       stopRouting();
       if (opening[0] !== directFirstByte) {
         socket.unshift(opening);
