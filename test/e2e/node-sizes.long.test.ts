@@ -33,9 +33,13 @@ function createBooks(cluster: ProcessCluster, replicasCount: number): Promise<vo
   return cluster.createIndex("books", { settings, mappings });
 }
 
-async function writeLarge(node: StartedNode, ids: readonly string[]): Promise<void> {
+async function writeLarge(
+  node: StartedNode,
+  ids: readonly string[],
+  bytes = largeBytes,
+): Promise<void> {
   // An image has compressed bytes.
-  const padding = randomBytes((3 * largeBytes) / 4).toString("base64");
+  const padding = randomBytes((3 * bytes) / 4).toString("base64");
   for (let at = 0; at < ids.length; at += 16) {
     const sources = ids.slice(at, at + 16).map((id) => [id, { title: id, padding }] as const);
     await bulk(node, "books", sources);
@@ -49,6 +53,16 @@ async function untilDiskBelow(node: StartedNode, bytesMax: number): Promise<void
     throw new Error(`${bytes} bytes`);
   };
   await eventually(`${node.nodeId} uses less than ${bytesMax} bytes`, probe, patienceMs);
+}
+
+/** The kernel counts writes to sockets and files together, and merges follow 10 s after a load. */
+async function untilQuiet(node: StartedNode): Promise<void> {
+  const probe = async (): Promise<true | undefined> => {
+    const bytesBefore = ioBytesOf(node, "wchar");
+    await sleep(15_000);
+    return ioBytesOf(node, "wchar") - bytesBefore < 100_000 ? true : undefined;
+  };
+  await eventually(`${node.nodeId} has no work in the background`, probe, patienceMs);
 }
 
 /** A quarter of a database can be free, and its write-ahead log has up to 16 MiB. */
@@ -103,6 +117,7 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
     await replica.process.kill();
     const padding = "A".repeat(2000);
     for (const id of idsFrom(count - 100, 100)) await bulk(primary, "books", [[id, { padding }]]);
+    await untilQuiet(primary);
     const bytesBefore = ioBytesOf(primary, "wchar");
     replica.process.start();
     await untilGreen(cluster, "books");
@@ -128,6 +143,8 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
   it("restarts within 256 MiB of memory, without reading its whole shard from disk", async (context) => {
     if (process.getuid?.() !== 0) return skipOptional(context, "needs root for a cgroup");
     const limitMib = 256;
+    // A node of this size accepts documents of up to 256 KiB.
+    const bytes = largeBytes - 100;
     const count = 10 * limitMib * 4;
     const lifetime = new Lifetime();
     context.onTestFinished(() => lifetime.close());
@@ -143,10 +160,12 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
       expect(body).toMatchObject({ hits: { hits: [{ _id: id }] } });
       expect((await send(node, `GET /books/_doc/${id}`)).status).toBe(200);
     };
-    await writeLarge(node, ids.slice(0, 1));
+    await writeLarge(node, ids.slice(0, 1), bytes);
     await requireFound(ids[0]);
     const programBytes = ioBytesOf(node, "rchar");
-    await writeLarge(node, ids.slice(1));
+    await writeLarge(node, ids.slice(1), bytes);
+    // A search reads each document that is not in a segment yet.
+    await untilQuiet(node);
     // After a crash, SQLite reads its write-ahead log.
     await node.process.kill();
     node.process.start();

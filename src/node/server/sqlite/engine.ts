@@ -11,7 +11,7 @@ import type {
   StoreContext,
 } from "../../library/engine.js";
 import type { IndexRules } from "../../search/fields/index-rules.js";
-import { type BlockSizes, defaultBlockSizes } from "../../search/limits.js";
+import type { BlockSizes } from "../../search/limits.js";
 import { errorOf } from "../database/failures.js";
 import {
   backgroundSourceBytesMin,
@@ -73,7 +73,7 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
   const { walLimits = { copyBytesMax: copyWalBytesMax, nodeBytesMax: nodeWalBytesMax } } = options;
   const {
     quietMs = 10_000,
-    blockSizes = defaultBlockSizes,
+    blockSizes = ownSizing().blockSizes,
     onRebuildError = () => undefined,
   } = options;
   const times = { searchMsMax, idleMs, checkIntervalMs, quietMs };

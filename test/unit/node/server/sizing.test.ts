@@ -70,3 +70,8 @@ it.each([0.25, 0.5, 1, 2, 8, 16, 256])(
     }
   },
 );
+
+it.each([0.25, 0.5, 0.75, 1, 8])("with %d GiB, a new segment needs at most an eighth", (size) => {
+  const { blockSizes } = sizingOf({ memoryBytes: size * gib, threadsCount: 1 });
+  expect(blockSizes.segmentCostBytesMax).toBeLessThanOrEqual((size * gib) / 8);
+});
