@@ -19,8 +19,10 @@ const scripts = join(import.meta.dirname, "../../compatibility/opensearch/client
 const messages = Array.from({ length: 30 }, (_, at) => `order ${at} of "Zoë" was paid`);
 
 function runPython(packages: string, script: string, args: readonly string[] = []): Running {
+  // install.sh explains why this program needs the Python of Debian.
+  const python = packages === "benchmark" ? "/usr/bin/python3" : "python3";
   // With -S, the packages of the machine cannot replace one that the manifest lacks.
-  return run("python3", ["-S", "-W", "ignore", join(scripts, script), ...args], {
+  return run(python, ["-S", "-W", "ignore", join(scripts, script), ...args], {
     PYTHONPATH: join(cacheFolder, packages),
     // Without these, the programs would contact other hosts.
     HAYSTACK_TELEMETRY_ENABLED: "false",

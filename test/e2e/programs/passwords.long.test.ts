@@ -98,8 +98,8 @@ describe("a writer", { timeout: timeoutMs }, () => {
   const variables = (): object => ({ PASSWORD: secrets.writer, CA_FILE: caFile });
 
   it("uses the client for Python", async (context) => {
-    skipWithoutClients(context, "libraries");
-    const packages = { ...variables(), PYTHONPATH: join(cacheFolder, "libraries") };
+    skipWithoutClients(context, "python");
+    const packages = { ...variables(), PYTHONPATH: join(cacheFolder, "python") };
     const { stdout } = await run("python3", ["-S", join(sources, "writer.py")], packages);
     expect(stdout).toBe("1\ntrue\n");
   });

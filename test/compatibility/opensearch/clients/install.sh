@@ -29,7 +29,8 @@ npm_project() { # NAME FOLDER
 
 install_python() { # NAME MANIFEST FLAG...
   install "$1" python3 "$2" \
-    python3 -m pip install --no-deps --target "$cache/$1" --requirement "$2" "${@:3}"
+    python3 -m pip --python "${interpreter:-$(command -v python3)}" install --no-deps \
+    --target "$cache/$1" --requirement "$2" "${@:3}"
 }
 
 # The packages are only unpacked, because they exclude each other and would start services.
@@ -82,7 +83,8 @@ case $* in
     ;;
   --programs)
     start install_python libraries programs/libraries.txt --no-compile
-    start install_python benchmark programs/benchmark.txt --no-compile
+    # OpenSearch Benchmark needs NumPy 1, which has no build for Python 3.13 or newer.
+    interpreter=/usr/bin/python3 start install_python benchmark programs/benchmark.txt --no-compile
     start install loggers npm programs/loggers/package-lock.json \
       npm_project loggers programs/loggers
     start install syslog apt-get programs/syslog.txt unpack_syslog
