@@ -3,7 +3,6 @@
  * values in limits.ts are those for 1 GiB and two threads.
  */
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
-import { type BlockSizes, defaultBlockSizes } from "../search/limits.js";
 import {
   cachedBytesPerDocument,
   cachedPartsBytesMax,
@@ -41,8 +40,6 @@ export interface Sizing extends Resources {
   readonly searchCacheBytes: number;
   readonly searchCacheBytesPerDocument: number;
   readonly searchGarbageBytes: number;
-  /** A small node builds smaller segments, because each one is built in memory. */
-  readonly blockSizes: BlockSizes;
 }
 
 const dataKey = "quidditch-node resources";
@@ -84,10 +81,6 @@ export function sizingOf({ memoryBytes, threadsCount }: Resources): Sizing {
     searchCacheBytes,
     searchCacheBytesPerDocument: cachedBytesPerDocument * Math.max(1, share),
     searchGarbageBytes: Math.max(searchGarbageBytesMax, searchCacheBytes / 2),
-    blockSizes: {
-      ...defaultBlockSizes,
-      segmentCostBytesMax: Math.floor(smallShare * defaultBlockSizes.segmentCostBytesMax),
-    },
   };
 }
 

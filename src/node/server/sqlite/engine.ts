@@ -35,6 +35,7 @@ import { pathsIn, SqliteStore } from "./store.js";
 import { type PoolOptions, ThreadPool } from "./thread-pool.js";
 import { WalBudget, type WalLimits } from "./wal-budget.js";
 import { ownSizing } from "../sizing.js";
+import { blockSizesOf } from "./block-sizes.js";
 import type { WatchOwner } from "../owner-watch.js";
 
 export interface SqliteEngineOptions extends Partial<StoreTimes> {
@@ -73,7 +74,7 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
   const { walLimits = { copyBytesMax: copyWalBytesMax, nodeBytesMax: nodeWalBytesMax } } = options;
   const {
     quietMs = 10_000,
-    blockSizes = ownSizing().blockSizes,
+    blockSizes = blockSizesOf(ownSizing()),
     onRebuildError = () => undefined,
   } = options;
   const times = { searchMsMax, idleMs, checkIntervalMs, quietMs };

@@ -5,6 +5,7 @@ import {
   loadNodeConfig,
 } from "../../../../src/node/server/config/node-config.js";
 import { sizingOf } from "../../../../src/node/server/sizing.js";
+import { blockSizesOf } from "../../../../src/node/server/sqlite/block-sizes.js";
 
 const gib = 2 ** 30;
 
@@ -72,6 +73,6 @@ it.each([0.25, 0.5, 1, 2, 8, 16, 256])(
 );
 
 it.each([0.25, 0.5, 0.75, 1, 8])("with %d GiB, a new segment needs at most an eighth", (size) => {
-  const { blockSizes } = sizingOf({ memoryBytes: size * gib, threadsCount: 1 });
+  const blockSizes = blockSizesOf(sizingOf({ memoryBytes: size * gib, threadsCount: 1 }));
   expect(blockSizes.segmentCostBytesMax).toBeLessThanOrEqual((size * gib) / 8);
 });
