@@ -93,8 +93,8 @@ const compilerFlag = "--no-maglev-destroy-on-background";
  * By default, V8 keeps up to 32 MiB of freed large objects, and the garbage of an idle process for
  * 30 s. The memory budgets count on their earlier return.
  */
-const releaseFlags = ["--no-large-page-pool", "--gc-memory-reducer-start-delay-ms=8000"];
-const masterFlags = [heapFlag, compilerFlag, ...releaseFlags];
+const freedMemoryFlags = ["--no-large-page-pool", "--gc-memory-reducer-start-delay-ms=8000"];
+const masterFlags = [heapFlag, compilerFlag, ...freedMemoryFlags];
 /**
  * By default, the heap of a data node grows to four times its live objects under bulk requests. The
  * small heaps of its threads would be collected after each few batches. V8 would also create the
@@ -106,7 +106,7 @@ const nodeFlags = [
   "--initial-old-space-size=40",
   "--no-allocation-site-pretenuring",
   compilerFlag,
-  ...releaseFlags,
+  ...freedMemoryFlags,
 ];
 
 const launchers = [

@@ -31,8 +31,8 @@ const dependencies = [
 ];
 
 /**
- * A minimal Debian lacks this library. Without a library in `Depends`, `dpkg --install` still
- * replaces the files, so the services could not restart. With `Pre-Depends`, it changes nothing.
+ * A minimal Debian lacks this library. If a package of `Depends` is missing, `dpkg --install` still
+ * replaces the files. If one of `Pre-Depends` is missing, it keeps the working release.
  */
 const earlyDependency = "libatomic1 (>= 4.8)";
 
