@@ -1,5 +1,5 @@
 /** Compares a segment, which can have copied columns, with a build from its sources. */
-import { deepStrictEqual } from "node:assert";
+import { deepStrictEqual, ok } from "node:assert";
 import { assertDefined } from "../../../src/common/base/assert.js";
 import { bufferOf } from "../../../src/node/search/blocks/bytes.js";
 import { valuesIn, wordsIn } from "../../../src/node/search/blocks/copied-columns.js";
@@ -17,7 +17,10 @@ import { Column, dictionaryOf } from "../../../src/node/search/blocks/value-colu
 import type { Mapping } from "../../../src/node/search/fields/mapping.js";
 import type { BlockSizes } from "../../../src/node/search/limits.js";
 
-/** @throws AssertionError */
+/**
+ * Also fails if the segment far exceeds the limit of memory.
+ * @throws AssertionError
+ */
 export function checkAgainstSources(
   built: BuiltSegment,
   mapping: Mapping,
@@ -25,13 +28,14 @@ export function checkAgainstSources(
 ): void {
   const segment = segmentOf(built);
   const pages = new MarkedSegment(segment).keptPages();
-  const unlimited = {
+  const larger = {
     ...sizes,
     segmentSlotsMax: Infinity,
-    segmentCostBytesMax: Infinity,
+    segmentCostBytesMax: 2 * sizes.segmentCostBytesMax,
     layoutStepsMax: 0,
   };
-  const fresh = buildSegment(pages, mapping, unlimited, built.format ?? 2).segment;
+  const { segment: fresh, rest } = buildSegment(pages, mapping, larger, built.format ?? 2);
+  ok(rest === undefined, `a segment of ${built.costBytes} bytes exceeds twice the limit of memory`);
   deepStrictEqual(fieldsOf(segment), fieldsOf(segmentOf(assertDefined(fresh, "it has documents"))));
 }
 

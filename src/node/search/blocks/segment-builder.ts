@@ -90,6 +90,12 @@ interface Origin {
   readonly firstSlot: number;
 }
 
+/**
+ * A full segment exceeds the limit of memory by its last page. One that a larger node has built can
+ * exceed it several times. It is then divided, and its columns are built from the sources.
+ */
+const fullSegmentShareMax = 1.5;
+
 const noCopying: Copying = { costBytes: 0, needsSources: true, finish: () => undefined };
 
 class SegmentBuilder {
@@ -196,7 +202,8 @@ class SegmentBuilder {
     const { segmentSlotsMax, segmentCostBytesMax } = this.#sizes;
     const firstSlot = this.#numbers.length;
     // The cost of copied columns is known only afterwards, so all of them must fit.
-    const mayCopy = firstSlot === 0 || this.#cost.bytes + indexed.costBytes <= segmentCostBytesMax;
+    const costBytesMax = (firstSlot === 0 ? fullSegmentShareMax : 1) * segmentCostBytesMax;
+    const mayCopy = this.#cost.bytes + indexed.costBytes <= costBytesMax;
     const isWhole = !indexed.hasGaps && firstSlot + indexed.slotsCount <= segmentSlotsMax;
     const copying = mayCopy ? this.#fields.copyFrom(indexed, isWhole) : noCopying;
     const newSlots = new Int32Array(indexed.slotsCount).fill(-1);

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { assertDefined } from "../../../../src/common/base/assert.js";
 import { bodyOf } from "../../../../src/node/search/blocks/body.js";
 import { indexedFieldsOf } from "../../../../src/node/search/blocks/copied-columns.js";
@@ -7,6 +7,7 @@ import { encodePage, Page } from "../../../../src/node/search/blocks/page.js";
 import {
   type BuiltSegment,
   buildSegment,
+  type KeptPage,
 } from "../../../../src/node/search/blocks/segment-builder.js";
 import { storedColumnOf } from "../../../../src/node/search/blocks/stored-columns.js";
 import { emptyRules } from "../../../../src/node/search/fields/index-rules.js";
@@ -35,14 +36,17 @@ function merged(parts: readonly MarkedSegment[], mapping: Mapping, given = sizes
   return assertDefined(buildSegment(pages, mapping, given).segment, "there are documents");
 }
 
-it("a merge of current columns parses no source", () => {
-  const mapping = mappingOf({ type: "text", fields: { raw: { type: "keyword" } } });
-  const part = partOf(mapping, ["red fox", ["owl", "owl"]]);
+function withoutSources(part: MarkedSegment): KeptPage[] {
   const indexed = indexedFieldsOf(part);
-  const pages = [...part.keptPages()].map(({ page, documents }) => {
+  return [...part.keptPages()].map(({ page, documents }) => {
     const unreadable = documents.map((one) => ({ ...one, body: Buffer.from("\n{") }));
     return { page, documents: unreadable, indexed };
   });
+}
+
+it("a merge of current columns parses no source", () => {
+  const mapping = mappingOf({ type: "text", fields: { raw: { type: "keyword" } } });
+  const pages = withoutSources(partOf(mapping, ["red fox", ["owl", "owl"]]));
   expect(buildSegment(pages, mapping, sizes).segment?.slotsCount).toBe(2);
 });
 
@@ -85,4 +89,36 @@ it("a merge keeps its limit of memory if only the small documents were removed",
   const segmentCostBytesMax = 1.3 * (parts[0]?.segment.facts.costBytes ?? 0);
   const { costBytes } = merged(parts, mapping, { ...sizes, segmentCostBytesMax });
   expect(costBytes / segmentCostBytesMax).toBeLessThan(1.05);
+});
+
+it.each([
+  { hasMarks: false, share: 1 / 2 },
+  { hasMarks: false, share: 1 / 16 },
+  { hasMarks: true, share: 1 / 2 },
+  { hasMarks: true, share: 1 / 16 },
+])("a node keeps its limit of memory for a segment of a larger node: %j", ({ hasMarks, share }) => {
+  const mapping = mappingOf({ type: "keyword" });
+  const values = Array.from({ length: 400 }, (_, at) => String(at).padEnd(8000));
+  const part = partOf(mapping, values);
+  if (hasMarks) part.mark(1);
+  const indexed = indexedFieldsOf(part);
+  const column = vi.spyOn(indexed, "column");
+  const pages = [...part.keptPages()].map((kept) => ({ ...kept, indexed }));
+  const segmentCostBytesMax = share * indexed.costBytes;
+  const { segment } = buildSegment(pages, mapping, { ...sizes, segmentCostBytesMax });
+  expect((segment?.costBytes ?? Infinity) / segmentCostBytesMax).toBeLessThan(1.5);
+  // A column can only be decoded as a whole.
+  expect(column).not.toHaveBeenCalled();
+});
+
+it("a rewrite copies the columns of a segment that the same node has filled", () => {
+  const mapping = mappingOf({ type: "keyword" });
+  const values = Array.from({ length: 400 }, (_, at) => String(at).padEnd(8000));
+  const large = partOf(mapping, values);
+  const smaller = { ...sizes, segmentCostBytesMax: large.segment.facts.costBytes / 2 };
+  const { segment: full } = buildSegment(large.keptPages(), mapping, smaller);
+  const part = new MarkedSegment(segmentOf(assertDefined(full, "there are documents")));
+  expect(part.segment.facts.costBytes).toBeGreaterThan(smaller.segmentCostBytesMax);
+  const pages = withoutSources(part);
+  expect(buildSegment(pages, mapping, smaller).segment?.slotsCount).toBe(full?.slotsCount);
 });

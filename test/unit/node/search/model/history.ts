@@ -22,6 +22,8 @@ import { valuesOf, withTypedDigits } from "./plain-values.js";
 
 interface Scale {
   readonly sizes: BlockSizes;
+  /** The limit of memory on every second node to which the shard moves. */
+  readonly otherCostBytesMax?: number;
   readonly idsCount: number;
   readonly batchLengthMax: number;
   readonly stepsCount: number;
@@ -30,7 +32,11 @@ interface Scale {
 const tiny: Scale = { sizes: tinyBlocks, idsCount: 50, batchLengthMax: 8, stepsCount: 80 };
 const scales: readonly Scale[] = [
   tiny,
-  { ...tiny, sizes: { ...tinyBlocks, segmentCostBytesMax: 50_000, outsidePathsMax: 2 } },
+  {
+    ...tiny,
+    sizes: { ...tinyBlocks, segmentCostBytesMax: 50_000, outsidePathsMax: 2 },
+    otherCostBytesMax: 6250,
+  },
   {
     ...tiny,
     sizes: { ...tinyBlocks, blockChangesCount: 100, blockBytes: 1e6, pageBytesTarget: 900 },
@@ -96,12 +102,20 @@ class History {
     else if (choice < 12) shard.proposeFields();
     else if (choice < 13) {
       if (this.#dice.below(2) === 0) shard.restart();
-      else shard.moveByImage(this.#scale.sizes.pageBytesTarget);
+      else this.#moveToOtherNode();
       this.#commitRebuild = undefined;
     } else {
       this.#commitRebuild?.();
       this.#commitRebuild = shard.build(this.#dice.pick(goals));
     }
+  }
+
+  #moveToOtherNode(): void {
+    const shard = this.#shard;
+    const { sizes, otherCostBytesMax = sizes.segmentCostBytesMax } = this.#scale;
+    shard.moveByImage(sizes.pageBytesTarget);
+    shard.sizes =
+      shard.sizes === sizes ? { ...sizes, segmentCostBytesMax: otherCostBytesMax } : sizes;
   }
 
   checkReads(): void {
