@@ -164,17 +164,21 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
     await requireFound(ids[0]);
     const programBytes = ioBytesOf(node, "rchar");
     await writeLarge(node, ids.slice(1), bytes);
-    // A search reads each document that is not in a segment yet.
-    await untilQuiet(node);
     // After a crash, SQLite reads its write-ahead log.
-    await node.process.kill();
-    node.process.start();
-    await untilReady(node);
-    await requireFound(ids[count / 2]);
-    expect((await send(node, "GET /books/_count")).body).toMatchObject({ count });
-    const readBytes = ioBytesOf(node, "rchar") - programBytes;
-    await context.annotate(`read ${readBytes} bytes more than with an empty shard`);
-    expect(readBytes).toBeLessThan(64 * mebibyte);
+    const bytesReadAfterCrash = async (): Promise<number> => {
+      await node.process.kill();
+      node.process.start();
+      await untilReady(node);
+      await requireFound(ids[count / 2]);
+      expect((await send(node, "GET /books/_count")).body).toMatchObject({ count });
+      const readBytes = ioBytesOf(node, "rchar") - programBytes;
+      await context.annotate(`read ${readBytes} bytes more than with an empty shard`);
+      return readBytes;
+    };
+    // Right after the load, a search reads each document that is not in a segment yet.
+    expect(await bytesReadAfterCrash()).toBeLessThan((count * bytes) / 5);
+    await untilQuiet(node);
+    expect(await bytesReadAfterCrash()).toBeLessThan(64 * mebibyte);
   });
 
   it("reclaims the disk space of overwritten and deleted documents", async (context) => {
