@@ -27,9 +27,11 @@ function entryProblem(entry: string): Rejection | undefined {
   return entry === ".*" ? undefined : indexNameProblem("index", name);
 }
 
+/** @param advice For indices with a role that cannot be limited. */
 export function roleProblem(
   { name, role }: Pick<AccessToken, "name" | "role">,
   indices: readonly string[] | undefined,
+  advice: string,
 ): Rejection | undefined {
   const rejected = (text: string): Rejection =>
     rejection("invalid_argument", text, { token: name });
@@ -40,7 +42,7 @@ export function roleProblem(
   if (limitedRoleOf(role) !== undefined) return undefined;
   return rejected(
     `token [${name}] cannot have both the role [${role}] and indices; only ` +
-      `[${limitedRoles.join(", ")}] can be limited. Choose another name, or revoke the token first`,
+      `[${limitedRoles.join(", ")}] can be limited. ${advice}`,
   );
 }
 

@@ -99,7 +99,7 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
     known !== undefined && isCurrent(known, nowMs) && command.formerUntilMs > nowMs;
   const indices = command.indices ?? known?.limits?.indices;
   const why =
-    roleProblem(command, indices) ??
+    roleProblem(command, indices, roleAdviceFor(command)) ??
     expiryProblem(command, nowMs) ??
     sameSecretProblem(draft, hash) ??
     (keepsFormerSecret ? changedRightsProblem(known, command) : undefined) ??
@@ -111,10 +111,17 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
   return done();
 }
 
+/** Without indices, the command keeps those of the existing token. */
+function roleAdviceFor({ indices }: TokenSet): string {
+  return indices === undefined
+    ? "Choose another name, or revoke the token first"
+    : "Choose one of these roles, or omit --index";
+}
+
 function limitToken(draft: Draft, { name, indices }: TokenLimit): CommandResult {
   const known = draft.before.tokens.get(name);
   if (known === undefined) return rejected(unknownToken(name));
-  const why = roleProblem(known, indices);
+  const why = roleProblem(known, indices, "Create a token with one of these roles");
   if (why !== undefined) return rejected(why);
   const { role } = known;
   draft.setToken(name, { ...known, limits: limitsOf(known, { role, indices }, draft.version) });

@@ -5,6 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { PersistentMap } from "../../../../src/common/base/persistent-map.js";
 import type { AccessToken } from "../../../../src/common/model/access-token.js";
+import type { Command } from "../../../../src/master/state/commands.js";
 import type { TokenSet } from "../../../../src/master/state/commands/tokens.js";
 import { limits } from "../../../../src/common/model/limits.js";
 import { tokenSet } from "../../../support/state/commands.js";
@@ -60,6 +61,22 @@ describe("access tokens", () => {
     cluster.ok({ ...raised, formerUntilMs: 0 });
     expect(token(cluster, "ci")).toMatchObject({ role: "admin", hash: b });
   });
+
+  it.each(["admin", "coordination", "metrics", "node"] as const)(
+    "the advice for indices and the role %s depends on where the indices come from",
+    (role) => {
+      const cluster = upgraded();
+      const adviceFor = (command: Command): string =>
+        cluster.rejects(command, "invalid_argument").message.split(". ").at(-1) ?? "";
+      const indices = ["logs-*"];
+      cluster.ok(tokenSet("web", "a", { role: "shipper", indices }));
+      cluster.ok(tokenSet("ops", "b", { role }));
+      for (const name of ["new", "web", "ops"])
+        expect(adviceFor(tokenSet(name, "c", { role, indices }))).toContain("omit --index");
+      expect(adviceFor(tokenSet("web", "c", { role }))).toContain("revoke the token first");
+      expect(adviceFor({ kind: "token.limit", name: "ops", indices })).toContain("Create a token");
+    },
+  );
 
   it("creating or rotating a token fails if the new secret is already in use", () => {
     const cluster = upgraded();
