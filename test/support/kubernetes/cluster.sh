@@ -91,7 +91,7 @@ C
 }
 
 product_image() { # ROOT ARCHIVE: imitates the last stage of the Dockerfile
-  local root=$1 app=$1/usr/lib/quidditch-master program file
+  local root=$1 app=$1/usr/lib/quidditch-master program file target
   mkdir -p "$app" "$root"/{etc,tmp,usr/bin,usr/lib64}
   for file in bin lib lib64; do ln -s "usr/$file" "$root/$file"; done
   chmod 1777 "$root/tmp"
@@ -113,8 +113,12 @@ product_image() { # ROOT ARCHIVE: imitates the last stage of the Dockerfile
     cp -L "/usr/bin/$program" "$root/usr/bin/"
   done
   for file in "$root"/usr/bin/* "$app/dist/node"; do ldd "$file" 2> /dev/null || true; done |
-    grep -o '/lib[^ ]* (' | tr -d ' (' | sort -u |
-    while read -r file; do install -D "$file" "$root/usr$file"; done
+    grep -o '/[^ ]* (' | tr -d ' (' | sort -u |
+    while read -r file; do
+      # The image has no ld.so.cache, so a library from a folder such as /opt goes to /usr/lib.
+      [[ $file == /lib* ]] && target=$file || target=/lib/${file##*/}
+      install -D "$file" "$root/usr$target"
+    done
   pack "$root" "$2" "quidditch-master:$(jq -r .version "$PRODUCT/package.json")" '{
     "User": "quidditch", "WorkingDir": "/usr/lib/quidditch-master", "Volumes": {"/data": {}},
     "Env": ["PATH=/usr/bin", "QUIDDITCH_BIND_ADDR=0.0.0.0", "QUIDDITCH_DATA_DIR=/data"],
