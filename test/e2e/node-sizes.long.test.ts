@@ -163,13 +163,21 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
     await writeLarge(node, ids.slice(0, 1), bytes);
     await requireFound(ids[0]);
     const programBytes = ioBytesOf(node, "rchar");
-    await writeLarge(node, ids.slice(1), bytes);
-    // After a crash, SQLite reads its write-ahead log.
-    const bytesReadAfterCrash = async (): Promise<number> => {
+    const crashAndFind = async (id?: string): Promise<void> => {
       await node.process.kill();
       node.process.start();
       await untilReady(node);
-      await requireFound(ids[count / 2]);
+      await requireFound(id);
+    };
+    // After each crash, the node seals its backlog while a search indexes it.
+    const partCount = count / 16;
+    for (let first = 0; first < count; first += partCount) {
+      if (first > 0) await crashAndFind(ids[first - 1]);
+      await writeLarge(node, ids.slice(Math.max(1, first), first + partCount), bytes);
+    }
+    // After a crash, SQLite reads its write-ahead log.
+    const bytesReadAfterCrash = async (): Promise<number> => {
+      await crashAndFind(ids[count / 2]);
       expect((await send(node, "GET /books/_count")).body).toMatchObject({ count });
       const readBytes = ioBytesOf(node, "rchar") - programBytes;
       await context.annotate(`read ${readBytes} bytes more than with an empty shard`);

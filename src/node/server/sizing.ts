@@ -27,6 +27,11 @@ export interface Sizing extends Resources {
   readonly share: number;
   /** The same, but at most 1. It scales the garbage that a thread may keep. */
   readonly smallShare: number;
+  /**
+   * Scales the segments and the unsealed rows, which threads hold in memory. Below 512 MiB, it falls
+   * faster than the memory, because the threads themselves take about half of that.
+   */
+  readonly segmentShare: number;
   /** The memory of all running requests. */
   readonly heldBytesMax: number;
   /** Infinity from 1 GiB on, because then each request within the fixed limits fits into the node. */
@@ -72,6 +77,7 @@ export function sizingOf({ memoryBytes, threadsCount }: Resources): Sizing {
     threadsCount,
     share,
     smallShare,
+    segmentShare: Math.min(smallShare, 2 * smallShare ** 2),
     heldBytesMax: Math.floor(share * smallShare * heldBytesMax),
     requestBytesMax: share < 1 ? Math.floor(share ** 2 * heldBytesMax) : Infinity,
     documentBytesMax: share < 1 ? Math.floor(share ** 2 * sourceBytesMax) : Infinity,

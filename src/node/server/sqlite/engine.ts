@@ -97,7 +97,7 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
     pointTotals: { count: 0, notesBytes: 0 },
     watchOwner: options.watchOwner,
     wals: new WalBudget(walLimits),
-    maintenance: new SharedMaintenance(sizing.pools.builder),
+    maintenance: new SharedMaintenance(sizing.pools.builder, sizing.segmentShare),
     drafter: new Drafter(threads.indexer, buffers, blockSizes),
     buffers,
     slicesCountMax: sizing.threadsCount,

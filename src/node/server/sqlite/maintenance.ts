@@ -26,6 +26,9 @@ export class SharedMaintenance {
   /** A copy that waits for its turn can close at once. */
   readonly turns: Slots;
   readonly buildersCount: number;
+  /** The limits for the memory of this node. A search holds all unsealed blocks of its copy. */
+  readonly recentBlocksCountMax: number;
+  readonly burstBlocksCountMax: number;
   /** The recent rows in blocks: those within the first block of each copy, and the others. */
   firstBlocks = 0;
   laterBlocks = 0;
@@ -34,8 +37,10 @@ export class SharedMaintenance {
   /** The format of new segments. */
   format: SegmentFormat = 2;
 
-  constructor(buildersCount = 1) {
+  constructor(buildersCount = 1, segmentShare = 1) {
     this.buildersCount = buildersCount;
+    this.recentBlocksCountMax = segmentShare * recentBlocksCountMax;
+    this.burstBlocksCountMax = segmentShare * burstBlocksCountMax;
     this.turns = new Slots(buildersCount);
   }
 
@@ -99,7 +104,7 @@ export class Maintenance {
 
   /** True if the next batch should wait for {@link untilCaughtUp}, which limits the recent rows. */
   get isBehind(): boolean {
-    return this.#isAbove(recentBlocksCountMax);
+    return this.#isAbove(this.#deps.shared.recentBlocksCountMax);
   }
 
   async untilCaughtUp(): Promise<void> {
@@ -109,7 +114,7 @@ export class Maintenance {
 
   /** Waits for at most two rebuilds, of which one seals rows. */
   async untilSealed(): Promise<void> {
-    if (!this.#isAbove(recentBlocksCountMax - 2)) return;
+    if (!this.#isAbove(this.#deps.shared.recentBlocksCountMax - 2)) return;
     await this.#running;
     await this.#running;
   }
@@ -266,9 +271,12 @@ export class Maintenance {
   }
 
   #maySeal(): boolean {
-    const { laterBlocks, buildersCount } = this.#deps.shared;
-    const blocks = Math.max(laterBlocks / buildersCount, this.#backlog.recentBlocks - 1);
-    if (this.#burstTimer !== undefined && blocks < burstBlocksCountMax) return false;
+    const { shared } = this.#deps;
+    const blocks = Math.max(
+      shared.laterBlocks / shared.buildersCount,
+      this.#backlog.recentBlocks - 1,
+    );
+    if (this.#burstTimer !== undefined && blocks < shared.burstBlocksCountMax) return false;
     const blocksCountMin = this.#isQuiet || this.#sealsEarly ? quietBlocksCountMin : 1;
     return this.#backlog.recentBlocks >= blocksCountMin;
   }

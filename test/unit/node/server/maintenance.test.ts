@@ -8,6 +8,7 @@ import {
   recentBlocksCountMax,
   searchedBlocksCountMax,
 } from "../../../../src/node/server/limits.js";
+import { sizingOf } from "../../../../src/node/server/sizing.js";
 import {
   Maintenance,
   noBacklog,
@@ -77,6 +78,21 @@ it("the recent rows of all copies have one limit, which only delays the large on
   expect(shared.laterBlocks).toBeLessThanOrEqual(recentBlocksCountMax);
   for (const { maintenance } of [small, ...large]) maintenance.close();
   expect([shared.firstBlocks, shared.laterBlocks]).toEqual([0, 0]);
+});
+
+it.each([
+  [256, 4.5],
+  [512, 18],
+  [1024, 36],
+  [8192, 36],
+])("with %i MiB, a fast load is sealed before it waits at %d blocks", async (mib, blocks) => {
+  const { segmentShare } = sizingOf({ memoryBytes: mib * 2 ** 20, threadsCount: 1 });
+  const copy = new Copy(new SharedMaintenance(1, segmentShare)).add(blocks + 1);
+  expect(copy.maintenance.isBehind).toBe(false);
+  await setImmediate();
+  expect(copy.blocks).toBe(0);
+  expect(copy.add(blocks + 1.1).maintenance.isBehind).toBe(true);
+  copy.maintenance.close();
 });
 
 it("a copy with less than an equal share of the recent rows does not wait for a larger one", () => {
