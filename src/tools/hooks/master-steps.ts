@@ -111,7 +111,9 @@ function leaderlessModeStep({ plan, workloads, pods }: Situation): MasterStep {
 function toRaftStep(now: Led): MasterStep {
   const { plan, pods } = now;
   const set = now.workloads.raft;
-  const isRetired = pods.some(({ mode, state }) => mode === "raft" && state === "moved");
+  // A pod with a higher number can be left from an earlier StatefulSet, and is terminating.
+  const ownPods = pods.filter(({ name }) => numberOf(name, plan) < (set?.count ?? 0));
+  const isRetired = ownPods.some(({ mode, state }) => mode === "raft" && state === "moved");
   if (set !== undefined && (isRetired || !now.takesOver)) return deleteWorkload(now, "raft");
   const cleanup = volumeStep(now, podsOf(plan).slice(set?.count ?? 0));
   if (cleanup !== undefined) return cleanup;

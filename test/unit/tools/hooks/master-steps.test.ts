@@ -86,6 +86,22 @@ describe("the Helm hook Job for masters", () => {
     expect(nextMasterStep({ ...now, volumes: rest })).toEqual({ kind: "done" });
   });
 
+  it.each([
+    ["m-0", "deleteWorkload"],
+    ["m-1", "move"],
+    ["m-2", "move"],
+  ])("with one new Raft master and the retired pod %s, continues with %s", (name, kind) => {
+    const now = situation({
+      workloads: { k8s, raft: { count: 1, firstNewNumber: 0 } },
+      takesOver: true,
+      startedWith: true,
+      pods: [pod("k", "member"), pod(name, "moved")],
+      volumes: [],
+      leader: { ...leader, mode: "k8s" },
+    });
+    expect(nextMasterStep(now)).toMatchObject({ kind });
+  });
+
   it.each<[string, Partial<Situation>, MasterStep]>([
     [
       "keeps the existing volumes when it resumes a migration to Raft",
