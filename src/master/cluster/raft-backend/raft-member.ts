@@ -74,7 +74,7 @@ import { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { WatchHub } from "../machine/watch-hub.js";
 import { type BackupAdmin, type ClusterMember } from "../member.js";
 import { Waiting } from "./waiting.js";
-import type { Replication } from "./replica/follower-delays.js";
+import { type Replication, replicationOf } from "./replica/follower-delays.js";
 
 const removedText = "this member was removed from its cluster; use another one";
 
@@ -435,9 +435,7 @@ export class RaftMember implements ClusterMember {
 
   /** Undefined unless this member leads. */
   replication(): Replication | undefined {
-    const { role, memberId, lastLogIndex = 0, progress = [] } = this.#running?.replica.view() ?? {};
-    if (role !== "leader") return undefined;
-    return { lastLogIndex, followers: progress.filter(({ member }) => member !== memberId) };
+    return replicationOf(this.#running?.replica.view());
   }
 
   /** @param candidates Default: all voters. */

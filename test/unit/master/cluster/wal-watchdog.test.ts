@@ -12,6 +12,8 @@ import {
   WalWatchdog,
   type WatchedMember,
 } from "../../../../src/master/cluster/raft-backend/replica/wal-watchdog.js";
+import { replicationOf } from "../../../../src/master/cluster/raft-backend/replica/follower-delays.js";
+import type { RaftView } from "../../../../src/master/raft/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { ProcessLoop } from "../../../support/cluster/process-loop.js";
 
@@ -27,6 +29,7 @@ interface Watched {
   batchesCount: number;
   handOvers: number;
   followerSyncsMs: readonly number[];
+  needsLeader: boolean;
   candidates: readonly number[];
   readonly member: WatchedMember;
 }
@@ -59,7 +62,7 @@ function watch(electionTimeoutMs = 1000): Watched {
       const followers = one.followerSyncsMs.map((syncMs, member) => {
         return { member, match: Math.floor(lastLogIndex / syncMs - 1) * syncMs };
       });
-      return { lastLogIndex, followers };
+      return { lastLogIndex, followers, needsLeader: one.needsLeader };
     },
     handOver: (_waitMs, candidates) => {
       one.candidates = candidates;
@@ -83,6 +86,7 @@ function watch(electionTimeoutMs = 1000): Watched {
     batchesCount: 0,
     handOvers: 0,
     followerSyncsMs: [1, 1],
+    needsLeader: false,
     candidates: [],
   };
   return one;
@@ -138,6 +142,32 @@ describe("the WAL watchdog", () => {
       expect(one.handOvers).toBeGreaterThan(0);
     },
   );
+
+  it("keeps the leadership while each commit needs the slow disk anyway", async () => {
+    const one = watch();
+    one.needsLeader = true;
+    one.queuedSinceMs = 0;
+    await pass(one, 3000);
+    expect(one.handOvers).toBe(0);
+    one.needsLeader = false;
+    await pass(one, syncWatchIntervalMs);
+    expect(one.handOvers).toBe(1);
+  });
+
+  it.each([
+    { voters: [1, 2], votersOutgoing: [], active: [2], needsLeader: true },
+    { voters: [1, 2, 3], votersOutgoing: [], active: [2, 3], needsLeader: false },
+    { voters: [1, 2, 3], votersOutgoing: [], active: [2, 4], needsLeader: true },
+    { voters: [1, 2, 3, 4, 5], votersOutgoing: [], active: [2, 3, 4], needsLeader: false },
+    { voters: [1, 2, 3, 4, 5], votersOutgoing: [], active: [2, 3], needsLeader: true },
+    { voters: [1, 2, 4], votersOutgoing: [1, 2, 3], active: [2, 4], needsLeader: true },
+  ])("counts only the voters that respond: %j", ({ active, needsLeader, ...membership }) => {
+    const progress = [1, 2, 3, 4, 5].map((member) => {
+      return { member, recentActive: member === 1 || active.includes(member) };
+    });
+    const view = { role: "leader", memberId: 1, progress, membership } as unknown as RaftView;
+    expect(replicationOf(view)).toMatchObject({ needsLeader });
+  });
 
   it("needs three checks to see that other disks are faster, also with a short timeout", async () => {
     const one = watch(300);

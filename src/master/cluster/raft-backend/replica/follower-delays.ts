@@ -2,7 +2,8 @@
  * Measures on the leader how long its followers need to store entries. Their acknowledgements show
  * this, so it needs no report, and works with members of any release.
  */
-import type { MemberId, ProgressView } from "../../../raft/types.js";
+import { voteResult } from "../../../raft/quorum.js";
+import type { MemberId, ProgressView, RaftView } from "../../../raft/types.js";
 import {
   fasterDiskTimesMin,
   syncStalledMs,
@@ -14,6 +15,19 @@ export interface Replication {
   readonly lastLogIndex: number;
   /** Without the leader. */
   readonly followers: readonly Pick<ProgressView, "member" | "match">[];
+  /** True if the followers that respond are no quorum without the leader. */
+  readonly needsLeader: boolean;
+}
+
+/** Returns undefined unless the member leads. */
+export function replicationOf(view: RaftView | undefined): Replication | undefined {
+  if (view?.role !== "leader") return undefined;
+  const { memberId, lastLogIndex, progress, membership } = view;
+  const followers = progress.filter(({ member }) => member !== memberId);
+  const responds = (voter: MemberId): boolean =>
+    followers.some(({ member, recentActive }) => member === voter && recentActive);
+  const needsLeader = voteResult(membership.voters, membership.votersOutgoing, responds) !== "won";
+  return { lastLogIndex, followers, needsLeader };
 }
 
 interface Sample extends Replication {
@@ -34,6 +48,8 @@ export class FollowerDelays {
   fasterThan(waitedMs: number): MemberId[] {
     const [first, last] = [this.#samples[0], this.#samples.at(-1)];
     if (first === undefined || last === undefined) return [];
+    // Any other leader would wait for this disk too, and so would its election.
+    if (last.needsLeader) return [];
     const startMs = last.atMs - waitedMs;
     // A new leader has not seen its followers during the whole wait.
     if (first.atMs > startMs + syncWatchIntervalMs) return [];
