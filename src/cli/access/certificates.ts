@@ -24,9 +24,11 @@ export function issueCertificate(
 ): Promise<ExitCode> {
   return withFileErrors(() => {
     const files = open(directory, context).issue(request);
+    const { role, name } = request;
+    const isClient = role !== "master" && role !== "node";
+    const holder = isClient ? `client ${name} (role ${role})` : `${role} ${name}`;
     context.terminal.out(
-      `issued a certificate for the ${request.role} ${request.name}. Copy this directory to its ` +
-        `machine: ${files}`,
+      `issued a certificate for the ${holder}. Copy this directory to its machine: ${files}`,
     );
   });
 }

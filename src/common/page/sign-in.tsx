@@ -9,6 +9,8 @@ export function SignIn(props: {
   readonly title: string;
   /** Label of the button. */
   readonly action: string;
+  /** The command that creates a suitable token. */
+  readonly command: string;
   readonly refusal: Refusal;
   readonly onToken: () => void;
 }): JSX.Element {
@@ -39,7 +41,7 @@ export function SignIn(props: {
       <p class="quiet">
         The token is kept only until you close this tab. To create a read-only token:
         <br />
-        <Command line="token create NAME --role reader" />
+        <Command line={props.command} />
       </p>
     </section>
   );

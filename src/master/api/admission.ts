@@ -177,7 +177,7 @@ export class Admission {
 export function invalidTokenText(verdict: Exclude<TokenVerdict, { kind: "caller" }>): string {
   return verdict.kind === "expired"
     ? `the token ${verdict.name} has expired: create a new one`
-    : "this token is unknown: it was revoked, or belongs to another cluster";
+    : "this token is unknown: it was mistyped or revoked, or belongs to another cluster";
 }
 
 function refusal(caller: Caller, name: string, permission: Permission | undefined): MasterError {

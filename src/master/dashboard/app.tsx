@@ -41,6 +41,7 @@ export function App(): JSX.Element {
     return (
       <main>
         <SignIn
+          command="token create NAME --role reader"
           title="This master requires a login"
           action="Open the dashboard"
           refusal={failure}

@@ -28,8 +28,8 @@ export interface Sizing extends Resources {
   /** The same, but at most 1. It scales the garbage that a thread may keep. */
   readonly smallShare: number;
   /**
-   * Scales the segments and the unsealed rows, which threads hold in memory. Below 512 MiB, it falls
-   * faster than the memory, because the threads themselves take about half of that.
+   * Scales the segments and the unsealed rows, which threads hold in memory. Below 512 MiB, it
+   * falls faster than the memory, because the threads themselves take about half of that.
    */
   readonly segmentShare: number;
   /** The memory of all running requests. */

@@ -14,6 +14,7 @@ import {
 import { keepDeletedMs } from "../../state/settings/allocation-settings.js";
 import { laterIndexOf } from "../../state/commands/deleted-indices.js";
 import { type ClusterState, hasCapability } from "../../../common/model/model.js";
+import { groupByStream } from "../../../common/model/stream.js";
 import { deletionBlock } from "../../state/settings/protections.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import type {
@@ -142,7 +143,11 @@ export function deletedIndices(state: ClusterState): DeletedIndex[] {
   }));
 }
 
-function notFoundReason({ indices, purges }: ClusterState, index: string): string {
+function notFoundReason(state: ClusterState, index: string): string {
+  const { indices, purges } = state;
+  const deletedNames = deletedIndices(state).map((one) => one.index_name);
+  const [backing] = groupByStream(deletedNames).get(index) ?? [];
+  if (backing !== undefined) return `it is a data stream, so name its indices, such as ${backing}`;
   const purge = purges.findLast((one) => one.indexName === index || one.indexUuid === index);
   const purged = purge && `it was ${purgeText(purge)}`;
   if (!indices.has(index)) {

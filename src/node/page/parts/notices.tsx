@@ -63,9 +63,9 @@ function noMatchTextOf({ fields, q, filters }: Search): string {
   if (unknown.length > 0) return `The mapping has no field ${oneLine(unknown.join(" or "))}.`;
   if (filters.length > 0)
     return "Remove a filter. None finds a value that is longer than the mapping allows.";
-  return q.trim() === ""
-    ? "No line has arrived yet."
-    : "Remove a word. A pattern with * finds no numbers or addresses.";
+  if (q.trim() === "") return "No line has arrived yet.";
+  const advice = "Change or remove a word.";
+  return q.includes("*") ? `${advice} A pattern with * finds no numbers or addresses.` : advice;
 }
 
 function FirstProblem({

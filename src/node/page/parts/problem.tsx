@@ -74,7 +74,13 @@ function Denial({
   const title = hasToken() ? "This search needs another token" : "This node requires a login";
   return (
     <div class="notice">
-      <SignIn title={title} action="Sign in" refusal={refusal} onToken={onToken} />
+      <SignIn
+        title={title}
+        action="Sign in"
+        command="token create NAME --role reader --index INDEX"
+        refusal={refusal}
+        onToken={onToken}
+      />
     </div>
   );
 }

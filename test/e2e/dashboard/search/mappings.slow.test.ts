@@ -74,6 +74,8 @@ describe("the search page", { timeout }, () => {
   });
 
   it.for([
+    [{ q: "absentword" }, "Change or remove a word."],
+    [{ q: "absent*" }, "A pattern with * finds no numbers or addresses."],
     [{ q: "hots:web" }, "The mapping has no field hots."],
     [{ time: "absent" }, "absent is not a date"],
     [{ from: "now", to: "now-1h" }, "ends before it starts"],

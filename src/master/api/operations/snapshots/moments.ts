@@ -44,7 +44,7 @@ export function coverageWarnings(
   if (untilMs >= (moment === "latest" ? requestedAtMs - clockSkewMs : moment)) return [];
   const until = timeText(untilMs);
   if (mayContinue) {
-    return [`[${index}] gets the writes after ${until} only as far as its log was uploaded`];
+    return [`[${index}] gets all writes until ${until}, and the later ones that were uploaded`];
   }
   const text = `the log of [${index}] after this snapshot is complete only until ${until}`;
   if (moment === "latest") return [text];
