@@ -1,4 +1,5 @@
 /** The commands of docs/ship-logs.md. programs/passwords.long.test.ts runs those for rsyslog. */
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -30,6 +31,11 @@ async function admin(line: string): Promise<void> {
   expect(code, `${line}\n${stderr}`).toBe(0);
 }
 
+async function errorOf(line: string): Promise<string> {
+  const endpoint = ["--endpoint", cluster.grpcAddress(0)];
+  return (await runAdminInProcess(...endpoint, ...line.split(" "))).stderr;
+}
+
 it(
   "a shipped line is in a stream with a policy, and a snapshot restores it",
   async () => {
@@ -42,7 +48,7 @@ it(
     expect((await runBlock("docs/ship-logs.md", "token create", replacing({}))).stdout).toContain(
       "qm_",
     );
-    expect((await runBlock("docs/ship-logs.md", "_bulk", node)).stdout).toMatch(sent);
+    expect((await runBlock("docs/ship-logs.md", "logs/_bulk", node)).stdout).toMatch(sent);
     const showsResult = async (): Promise<true> => {
       const { stdout } = await runBlock("docs/ship-logs.md", "_search", node);
       expect(stdout, stdout).toMatch(checked);
@@ -65,7 +71,7 @@ async function ship(message: string): Promise<void> {
 }
 
 async function messages(): Promise<string[]> {
-  const { body } = await send<Found>(cluster.node(), "GET /logs/_search");
+  const { body } = await send<Found>(cluster.node(), "GET /logs/_search?size=100");
   return body.hits.hits.map((hit) => String(hit._source["message"])).sort();
 }
 
@@ -75,6 +81,7 @@ it.each([
   { route: "POST /logs/_delete_by_query", body: { query: payments }, source: "snapshots" },
   { route: "DELETE /_data_stream/logs", source: "snapshots" },
   { route: "DELETE /_data_stream/logs", source: "deleted indices" },
+  { route: "DELETE /_data_stream/logs", source: "indices that return to the stream" },
 ])(
   "after $route, the commands of docs/snapshots.md restore each line once from $source",
   async ({ route, body, source }) => {
@@ -97,8 +104,12 @@ it.each([
         replacing({ "2026-03-14T09:30:00Z": moment }),
       );
     } else {
-      for (const number of ["000001", "000002"])
-        await runBlock("docs/snapshots.md", "index undelete", replacing({ "000001": number }));
+      const message = await errorOf("index undelete logs");
+      expect(message).toMatch(/is a data stream, so name its indices, such as .ds-logs-00000/);
+      const isRenamed = source === "deleted indices";
+      if (!isRenamed) await runBlock("docs/snapshots.md", "lifecycle retry", replacing({}));
+      for (const number of isRenamed ? ["000001", "000002"] : ["000001"])
+        await runBlock("docs/snapshots.md", "--without-aliases", replacing({ "000001": number }));
     }
     const options = replacing({
       "localhost:9200": cluster.node().url,
@@ -111,3 +122,20 @@ it.each([
   },
   3 * patienceMs,
 );
+
+it("the command for rejected lines stores each line of an errorfile once", async () => {
+  const file = join(cluster.directory, "rejected.json");
+  const lines = ["rejected 1", "rejected 2"];
+  const entries = lines.map((message) => {
+    const action = { create: { _index: "logs", _id: message } };
+    const parts = [action, { "@timestamp": new Date(), message }];
+    const postdata = parts.map((part) => `${JSON.stringify(part)}\n`).join("");
+    return JSON.stringify({ request: { postdata } });
+  });
+  writeFileSync(file, [...entries, entries[0]].join("\n"));
+  const url = cluster.node().url;
+  const options = replacing({ "localhost:9200": url, "/var/log/quidditch-rejected.json": file });
+  await runBlock("docs/ship-logs.md", "postdata", options);
+  const { body } = await send(cluster.node(), "GET /logs/_count?q=message:rejected");
+  expect(body).toMatchObject({ count: lines.length });
+});
