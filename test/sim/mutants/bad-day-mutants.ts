@@ -65,8 +65,8 @@ const ofSlowDisks: readonly Bug[] = [
   {
     name: "leader-hands-over-to-slow-disk",
     file: `${replica}/follower-delays.ts`,
-    find: ".filter(isFaster)",
-    replace: "",
+    find: "this.#delayMs(sample, member) <= delayMsMax",
+    replace: "true",
   },
 ];
 

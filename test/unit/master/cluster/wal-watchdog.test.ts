@@ -12,8 +12,7 @@ import {
   WalWatchdog,
   type WatchedMember,
 } from "../../../../src/master/cluster/raft-backend/replica/wal-watchdog.js";
-import { replicationOf } from "../../../../src/master/cluster/raft-backend/replica/follower-delays.js";
-import type { RaftView } from "../../../../src/master/raft/types.js";
+import type { Replication } from "../../../../src/master/cluster/raft-backend/replica/follower-delays.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { ProcessLoop } from "../../../support/cluster/process-loop.js";
 
@@ -29,7 +28,9 @@ interface Watched {
   batchesCount: number;
   handOvers: number;
   followerSyncsMs: readonly number[];
-  needsLeader: boolean;
+  /** A follower that does not respond. */
+  silent?: number;
+  membership: Replication["membership"];
   candidates: readonly number[];
   readonly member: WatchedMember;
 }
@@ -60,9 +61,10 @@ function watch(electionTimeoutMs = 1000): Watched {
       // The log grows by one entry in each millisecond.
       const lastLogIndex = clock.monotonicMs();
       const followers = one.followerSyncsMs.map((syncMs, member) => {
-        return { member, match: Math.floor(lastLogIndex / syncMs - 1) * syncMs };
+        const match = Math.floor(lastLogIndex / syncMs - 1) * syncMs;
+        return { member, match, recentActive: member !== one.silent };
       });
-      return { lastLogIndex, followers, needsLeader: one.needsLeader };
+      return { lastLogIndex, followers, membership: one.membership };
     },
     handOver: (_waitMs, candidates) => {
       one.candidates = candidates;
@@ -86,7 +88,7 @@ function watch(electionTimeoutMs = 1000): Watched {
     batchesCount: 0,
     handOvers: 0,
     followerSyncsMs: [1, 1],
-    needsLeader: false,
+    membership: { voters: [9, 0, 1], votersOutgoing: [] },
     candidates: [],
   };
   return one;
@@ -143,30 +145,28 @@ describe("the WAL watchdog", () => {
     },
   );
 
-  it("keeps the leadership while each commit needs the slow disk anyway", async () => {
-    const one = watch();
-    one.needsLeader = true;
-    one.queuedSinceMs = 0;
-    await pass(one, 3000);
-    expect(one.handOvers).toBe(0);
-    one.needsLeader = false;
-    await pass(one, syncWatchIntervalMs);
-    expect(one.handOvers).toBe(1);
-  });
-
+  // The leader is member 9. The followers are numbered from 0.
   it.each([
-    { voters: [1, 2], votersOutgoing: [], active: [2], needsLeader: true },
-    { voters: [1, 2, 3], votersOutgoing: [], active: [2, 3], needsLeader: false },
-    { voters: [1, 2, 3], votersOutgoing: [], active: [2, 4], needsLeader: true },
-    { voters: [1, 2, 3, 4, 5], votersOutgoing: [], active: [2, 3, 4], needsLeader: false },
-    { voters: [1, 2, 3, 4, 5], votersOutgoing: [], active: [2, 3], needsLeader: true },
-    { voters: [1, 2, 4], votersOutgoing: [1, 2, 3], active: [2, 4], needsLeader: true },
-  ])("counts only the voters that respond: %j", ({ active, needsLeader, ...membership }) => {
-    const progress = [1, 2, 3, 4, 5].map((member) => {
-      return { member, recentActive: member === 1 || active.includes(member) };
+    { syncsMs: [1], voters: [9, 0], candidates: [] },
+    { syncsMs: [1, 3000], voters: [9, 0, 1], candidates: [] },
+    { syncsMs: [1, 3000, 1], voters: [9, 0, 1], candidates: [] },
+    { syncsMs: [1, 1], silent: 1, voters: [9, 0, 1], candidates: [] },
+    { syncsMs: [1, 800], voters: [9, 0, 1], candidates: [0] },
+    { syncsMs: [1, 1, 3000, 3000], voters: [9, 0, 1, 2, 3], candidates: [] },
+    { syncsMs: [1, 1, 1, 3000], voters: [9, 0, 1, 2, 3], candidates: [0, 1, 2] },
+    { syncsMs: [1, 1, 3000], voters: [9, 0, 1], votersOutgoing: [9, 0, 2], candidates: [] },
+  ])("hands over only if a quorum of voters responds and is faster: %j", async (given) => {
+    const { syncsMs, silent, voters, votersOutgoing = [], candidates } = given;
+    const one = watch();
+    Object.assign(one, {
+      followerSyncsMs: syncsMs,
+      silent,
+      membership: { voters, votersOutgoing },
     });
-    const view = { role: "leader", memberId: 1, progress, membership } as unknown as RaftView;
-    expect(replicationOf(view)).toMatchObject({ needsLeader });
+    await pass(one, 10_000);
+    one.queuedSinceMs = one.clock.monotonicMs();
+    await pass(one, 6000);
+    expect(one.candidates).toEqual(candidates);
   });
 
   it("needs three checks to see that other disks are faster, also with a short timeout", async () => {
@@ -180,7 +180,8 @@ describe("the WAL watchdog", () => {
     [[1500, 1500], []],
     [[4000, 1000], []],
     [[500, 500], []],
-    [[1500, 5], [1]],
+    [[1500, 5], []],
+    [[400, 5], [1]],
   ])("waits 3 s beside syncs of %j ms, and hands over to %j", async (syncsMs, candidates) => {
     const one = watch();
     one.followerSyncsMs = syncsMs;

@@ -3,7 +3,7 @@
  * this, so it needs no report, and works with members of any release.
  */
 import { voteResult } from "../../../raft/quorum.js";
-import type { MemberId, ProgressView, RaftView } from "../../../raft/types.js";
+import type { MemberId, Membership, ProgressView, RaftView } from "../../../raft/types.js";
 import {
   fasterDiskTimesMin,
   syncStalledMs,
@@ -14,9 +14,8 @@ import {
 export interface Replication {
   readonly lastLogIndex: number;
   /** Without the leader. */
-  readonly followers: readonly Pick<ProgressView, "member" | "match">[];
-  /** True if the followers that respond are no quorum without the leader. */
-  readonly needsLeader: boolean;
+  readonly followers: readonly Pick<ProgressView, "member" | "match" | "recentActive">[];
+  readonly membership: Pick<Membership, "voters" | "votersOutgoing">;
 }
 
 /** Returns undefined unless the member leads. */
@@ -24,10 +23,7 @@ export function replicationOf(view: RaftView | undefined): Replication | undefin
   if (view?.role !== "leader") return undefined;
   const { memberId, lastLogIndex, progress, membership } = view;
   const followers = progress.filter(({ member }) => member !== memberId);
-  const responds = (voter: MemberId): boolean =>
-    followers.some(({ member, recentActive }) => member === voter && recentActive);
-  const needsLeader = voteResult(membership.voters, membership.votersOutgoing, responds) !== "won";
-  return { lastLogIndex, followers, needsLeader };
+  return { lastLogIndex, followers, membership };
 }
 
 interface Sample extends Replication {
@@ -44,12 +40,13 @@ export class FollowerDelays {
     this.#samples = replication === undefined ? [] : [...recent, { ...replication, atMs }];
   }
 
-  /** Returns the followers that were much faster during the whole wait for the leader's disk. */
+  /**
+   * Returns the followers that were much faster during the whole wait for the leader's disk, if
+   * such followers are a quorum. Otherwise, the election and each commit would need a slow disk.
+   */
   fasterThan(waitedMs: number): MemberId[] {
     const [first, last] = [this.#samples[0], this.#samples.at(-1)];
     if (first === undefined || last === undefined) return [];
-    // Any other leader would wait for this disk too, and so would its election.
-    if (last.needsLeader) return [];
     const startMs = last.atMs - waitedMs;
     // A new leader has not seen its followers during the whole wait.
     if (first.atMs > startMs + syncWatchIntervalMs) return [];
@@ -57,10 +54,14 @@ export class FollowerDelays {
     const during = this.#samples.filter(
       ({ atMs, lastLogIndex }) => atMs >= startMs || lastLogIndex === last.lastLogIndex,
     );
-    const delayMsMax = Math.min(waitedMs / fasterDiskTimesMin, successorDelayMsMax);
-    const isFaster = (member: MemberId): boolean =>
+    const isWithin = (member: MemberId, delayMsMax: number): boolean =>
       during.every((sample) => this.#delayMs(sample, member) <= delayMsMax);
-    return last.followers.map(({ member }) => member).filter(isFaster);
+    const faster = last.followers
+      .filter((one) => one.recentActive && isWithin(one.member, waitedMs / fasterDiskTimesMin))
+      .map(({ member }) => member);
+    const { voters, votersOutgoing } = last.membership;
+    if (voteResult(voters, votersOutgoing, (voter) => faster.includes(voter)) !== "won") return [];
+    return faster.filter((member) => isWithin(member, successorDelayMsMax));
   }
 
   /** The age of the oldest entry that the member lacked, which can be from just after a sample. */
