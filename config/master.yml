@@ -132,10 +132,10 @@
 # Maximum number of log entries in a message to a follower.
 #raft.max_append_entries: 100
 
-# Number of log entries after which a snapshot is created.
+# Number of log entries after which a state snapshot is created.
 #raft.snapshot_threshold: 10000
 
-# Size of the log after which a snapshot is created, even with few entries.
+# Size of the log after which a state snapshot is created, even with few entries.
 #raft.snapshot_size: 64MiB
 
 # Size of a log file.

@@ -105,7 +105,7 @@ it.each([
       );
     } else {
       const message = await errorOf("index undelete logs");
-      expect(message).toMatch(/is a data stream, so name its indices, such as .ds-logs-00000/);
+      expect(message).toMatch(/for a data stream, name its indices, such as .ds-logs-00000/);
       const isRenamed = source === "deleted indices";
       if (!isRenamed) await runBlock("docs/snapshots.md", "lifecycle retry", replacing({}));
       for (const number of isRenamed ? ["000001", "000002"] : ["000001"])

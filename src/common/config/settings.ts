@@ -383,7 +383,7 @@ export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<
     env: ["QUIDDITCH_RAFT_SNAPSHOT_THRESHOLD"],
     parse: wholeNumber(limits.snapshotEntriesCountMin, limits.snapshotEntriesCountMax),
     fallback: 10_000,
-    help: "number of log entries after which a snapshot is created",
+    help: "number of log entries after which a state snapshot is created",
     isReloaded: true,
   },
   snapshotSizeBytes: {
@@ -392,7 +392,7 @@ export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<
     parse: sizeBytes(limits.snapshotSizeBytesMin, limits.snapshotSizeBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
-    help: "size of the log after which a snapshot is created, even with few entries",
+    help: "size of the log after which a state snapshot is created, even with few entries",
     isReloaded: true,
   },
   walSegmentSizeBytes: {

@@ -9,6 +9,9 @@ const pages = globSync(["{.,docs,.github}/*.md", "test/**/README.md"], { cwd: ro
   .map((page) => join(page))
   .sort();
 
+/** Messages of earlier releases name these pages, which only point to others. */
+const movedPages = ["docs/data-nodes.md"];
+
 function read(page: string): string {
   return readFileSync(join(root, page), "utf8");
 }
@@ -54,7 +57,7 @@ describe("links in the documentation", () => {
     const unlisted = pages.filter(
       (page) => page.startsWith("docs/") && !readme.includes(`](${page})`),
     );
-    expect(unlisted).toEqual([]);
+    expect(unlisted).toEqual(movedPages);
   });
 
   it("lead from the systemd units to existing pages", () => {

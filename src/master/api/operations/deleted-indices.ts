@@ -147,7 +147,8 @@ function notFoundReason(state: ClusterState, index: string): string {
   const { indices, purges } = state;
   const deletedNames = deletedIndices(state).map((one) => one.index_name);
   const [backing] = groupByStream(deletedNames).get(index) ?? [];
-  if (backing !== undefined) return `it is a data stream, so name its indices, such as ${backing}`;
+  if (backing !== undefined && !indices.has(index))
+    return `for a data stream, name its indices, such as ${backing}`;
   const purge = purges.findLast((one) => one.indexName === index || one.indexUuid === index);
   const purged = purge && `it was ${purgeText(purge)}`;
   if (!indices.has(index)) {

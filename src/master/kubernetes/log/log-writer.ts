@@ -225,7 +225,7 @@ export class LogWriter {
 
   /** Proposals that the restored snapshot may include end with an unknown outcome. */
   onRestored(position: number): void {
-    const text = "a snapshot was installed; the outcome is unknown";
+    const text = "a state snapshot was installed; the outcome is unknown";
     const mayBeIncluded = (one: Waiting): boolean => one.offeredAt > this.#decided;
     this.#settle(mayBeIncluded, new MasterError("leader_lost", text));
     // The snapshot of a rewritten log may lack their entries.

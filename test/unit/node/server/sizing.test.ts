@@ -76,3 +76,8 @@ it.each([0.25, 0.5, 0.75, 1, 8])("with %d GiB, a new segment needs at most an ei
   const blockSizes = blockSizesOf(sizingOf({ memoryBytes: size * gib, threadsCount: 1 }));
   expect(blockSizes.segmentCostBytesMax).toBeLessThanOrEqual((size * gib) / 8);
 });
+
+it("with 256 MiB, a new segment needs at most a sixteenth, because the threads need half", () => {
+  const blockSizes = blockSizesOf(sizingOf({ memoryBytes: gib / 4, threadsCount: 1 }));
+  expect(blockSizes.segmentCostBytesMax).toBeLessThanOrEqual(gib / 4 / 16);
+});

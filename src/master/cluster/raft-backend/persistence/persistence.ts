@@ -124,7 +124,7 @@ export class Persistence {
       const { logIndex } = id;
       this.#deps.log.error(
         { event: "snapshot-damaged", logIndex, reason: thrown.message },
-        "a snapshot on this member's disk is damaged and will be replaced: check the disk",
+        "a state snapshot on this member's disk is damaged and will be replaced: check the disk",
       );
       if (logIndex !== this.#lastSnapshot.logIndex) return;
       this.#isLastDamaged = true;
@@ -218,7 +218,7 @@ export class Persistence {
       if (!isDiskFullError(thrown)) throw thrown;
       log.error(
         { event: "snapshot-no-room", logIndex, retryMs: snapshotRetryMs, reason: thrown.message },
-        "the disk has no space for a snapshot, so the log keeps growing: free disk space",
+        "the disk has no space for a state snapshot, so the log keeps growing: free disk space",
       );
       this.#entriesSince += since.entries;
       this.#bytesSince += since.bytes;

@@ -235,7 +235,7 @@ export class SnapshotReceiver {
           : String(thrown);
         this.#deps.logger.warn(
           { event: "snapshot-fetch-failed", logIndex: snapshot.logIndex, from, reason },
-          "cannot receive a snapshot; the leader will offer it again",
+          "cannot receive a state snapshot; the leader will offer it again",
         );
       })
       .finally(() => {

@@ -246,7 +246,10 @@ export class Proposals {
       }));
     if (isExpired(outcome)) throw unknownOutcome();
     if (outcome.kind === "hidden") {
-      throw new MasterError("leader_lost", "a snapshot was installed; the outcome is unknown");
+      throw new MasterError(
+        "leader_lost",
+        "a state snapshot was installed; the outcome is unknown",
+      );
     }
     return outcome;
   }
