@@ -43,50 +43,70 @@ export async function followAdvice(scene: Scene, { random }: Step, prefix = ""):
     ({ exit, output } = await run(scene, `${line} ${lossFlag}`));
   }
   if (exit === 0) scene.coverage.count(`advice: ${line.split(" ", 2).join(" ")}`);
-  else if (scene.isAt(state) && !isJustified(scene, output, wasKnown)) {
+  else if (scene.isAt(state) && !isJustified(scene, { line, output }, wasKnown)) {
     findings.add("advice", `${line} exits with ${String(exit)}: ${output}`);
   }
 }
 
-function isJustified(scene: Scene, output: string, wasKnown: boolean): boolean {
+interface Failure {
+  readonly line: string;
+  readonly output: string;
+}
+
+function isJustified(scene: Scene, failure: Failure, wasKnown: boolean): boolean {
+  const { output } = failure;
   // After a recent fault, the findings may not know yet which nodes respond.
   const isEarly =
     /answer|respond|not reported/.test(output) && !(wasKnown && scene.machines.isKnown);
   // A node that has failed to create a copy is not asked again for some seconds.
   const isPaused = output.includes("allocation is retried later");
   const isBlocked = isClusterReadOnly(scene.state) && output.includes("to remove the block");
-  const isTrue = [namesDownNode, lacksShard, namesFailedCopy].some((check) => check(scene, output));
+  const isTrue = [namesDownNode, lacksShard, namesFailedCopy].some((check) =>
+    check(scene, failure),
+  );
   return isEarly || isPaused || isBlocked || isTrue;
 }
 
+/** With `--as`, a rejection has the new name, and the command has the UUID. */
+function isNamed(
+  { line }: Failure,
+  name: string | undefined,
+  { indexName, indexUuid }: Pick<HeldShard, "indexName" | "indexUuid">,
+): boolean {
+  const words = line.split(" ");
+  return words.includes("--as") ? words.includes(indexUuid) : indexName === name;
+}
+
 /** True if an adoption was rejected because each reachable copy of a shard really has failed. */
-function namesFailedCopy({ cluster, machines }: Scene, output: string): boolean {
+function namesFailedCopy({ cluster, machines }: Scene, failure: Failure): boolean {
   const [, name, shard, nodeId] =
-    /\[(\w+)\]\[(\d+)\] has failed on node \[(\w+)\]/.exec(output) ?? [];
+    /\[([\w-]+)\]\[(\d+)\] has failed on node \[(\w+)\]/.exec(failure.output) ?? [];
   const copiesOn = (id: string): HeldShard[] =>
     cluster
       .node(id)
       .heldShards()
-      .filter((one) => one.indexName === name && one.shard === Number(shard));
+      .filter((one) => isNamed(failure, name, one) && one.shard === Number(shard));
   if (nodeId === undefined || copiesOn(nodeId).length === 0) return false;
   const reachable = machines.ids.filter((id) => machines.awaySinceMs(id) === undefined);
-  return reachable.flatMap(copiesOn).every(({ failure }) => failure !== "");
+  return reachable.flatMap(copiesOn).every((one) => one.failure !== "");
 }
 
 /** True if the rejection says to start a node that really is down. */
-function namesDownNode({ machines }: Scene, output: string): boolean {
+function namesDownNode({ machines }: Scene, { output }: Failure): boolean {
   const [, nodeId] = /node \[(\w+)\].* does not answer.*start it/.exec(output) ?? [];
   return nodeId !== undefined && !machines.isUp(nodeId);
 }
 
 /** True if an adoption was rejected because of a shard that really is on no running node. */
-function lacksShard({ state }: Scene, output: string): boolean {
-  const [, name, shard] = /\[(\w+)\]\[(\d+)\] is on no data node that responds/.exec(output) ?? [];
+function lacksShard({ state }: Scene, failure: Failure): boolean {
+  const [, name, shard] =
+    /\[([\w-]+)\]\[(\d+)\] is on no data node that responds/.exec(failure.output) ?? [];
   const held = state.nodes
     .sortedValues()
     .flatMap(({ status, dangling }) => (status === "healthy" ? dangling : []));
   return (
-    name !== undefined && !held.some((one) => one.indexName === name && one.shard === Number(shard))
+    name !== undefined &&
+    !held.some((one) => isNamed(failure, name, one) && one.shard === Number(shard))
   );
 }
 
