@@ -62,6 +62,7 @@ describe("the simulator", () => {
     ["a retired pod outlives its StatefulSet during a move back to Raft", "chart", 250139615],
     ["a leader with a slow disk is needed for each commit", "raft", 739885299],
     ["only a stopped node has the index that is adopted with a new name", "system", 676057531],
+    ["two slots name a node that returns with an empty disk", "documents", 289959051],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],
     ["only an outdated copy knows the stopped node of a forced primary", "documents", 652272646],
     ["a move for balance ends a scroll before a drain begins", "documents", 5005],

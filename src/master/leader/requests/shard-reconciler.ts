@@ -79,7 +79,7 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
     return cleanupRequest === undefined ? {} : { shardRequest: cleanupRequest };
   const copy =
     place.shard.copies.find((one) => one.nodeId === context.node.nodeId && isAssigned(one)) ??
-    place.shard.copies.find((one) => isWaitingHere(context, one, ownEntries));
+    awaitedCopyOf(context, place.shard, ownEntries);
   // Matches the allocation ID, because the node may also have files of another copy of this shard.
   const entry = ownEntries.find(
     (one) => copy !== undefined && fits(one.allocationId, copy.allocationId),
@@ -179,8 +179,7 @@ function reconcileReturned(
   { copy, entry }: CopyOnNode<UnassignedCopy>,
 ): Reconciled {
   const { shard } = place;
-  const isAwaited = shard.inSync.includes(copy.allocationId) && context.node.status === "healthy";
-  if (!isAwaited) return {};
+  if (context.node.status !== "healthy") return {};
   if (context.held.requestedAtVersion < shard.version) return { stale: true };
   const problem = entry === undefined ? absentCopyDetails.returned : problemOf(entry);
   // Only after the node has opened the copy does it know whether the copy is usable.
@@ -465,14 +464,23 @@ function isAssigned(copy: ShardCopy): boolean {
   return copy.state !== "UNASSIGNED";
 }
 
-/** True if an unassigned copy was last on this node, and `entries` contains it or is empty. */
-function isWaitingHere(
-  context: NodeContext,
-  copy: ShardCopy,
+/**
+ * Returns an unassigned in-sync copy that was last on this node. Several slots can name the node,
+ * so it prefers the copy that `entries` contains, and then one that is not known to be missing.
+ */
+function awaitedCopyOf(
+  { node }: NodeContext,
+  { copies, inSync }: ShardRecord,
   entries: readonly ReportedShard[],
-): boolean {
-  if (copy.nodeId !== context.node.nodeId) return false;
-  return entries.length === 0 || entries.some((one) => fits(one.allocationId, copy.allocationId));
+): ShardCopy | undefined {
+  const awaited = copies.filter(
+    ({ nodeId, allocationId }) => nodeId === node.nodeId && inSync.includes(allocationId),
+  );
+  return (
+    awaited.find((copy) => entries.some((one) => fits(one.allocationId, copy.allocationId))) ??
+    awaited.find((copy) => copy.state === "UNASSIGNED" && copy.reason !== "copy_missing") ??
+    awaited[0]
+  );
 }
 
 /**

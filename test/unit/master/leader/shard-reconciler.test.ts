@@ -73,6 +73,27 @@ describe("a shard copy that is missing from its assigned node", () => {
     const found = reconcileShard(nodeContextOf(cluster, "g1", [shardReport("logs", 0)]), "logs/0");
     expect(found).toEqual({});
   });
+
+  it.each([
+    { disk: "empty", slots: [], isMissing: true },
+    { disk: "outdated", slots: [0], isMissing: true },
+    { disk: "current", slots: [1], isMissing: false },
+  ])("is looked for on a disk that is $disk, although an earlier slot names its node", (given) => {
+    const cluster = StateFixture.withNodes(2);
+    cluster.startedIndex("logs", 1);
+    const healthy = { status: "healthy", reason: "" } as const;
+    for (const nodeId of ["n1", "n2"]) cluster.ok(nodeOffline(nodeId));
+    cluster.ok(nodeOffline("n1", healthy));
+    const forced = { slot: 1, nodeId: "n1", allocationId: "forced", acceptDataLoss: true } as const;
+    cluster.ok(cluster.assignCommand("logs", { action: "stalePrimary", ...forced }));
+    cluster.start("logs", 1);
+    const reports = given.slots.map((slot) => reportedCopy(cluster, "logs", slot));
+    cluster.ok(nodeOffline("n1"));
+    cluster.ok(nodeOffline("n1", healthy));
+    expect(cluster.shard("logs").copies.map(({ nodeId }) => nodeId)).toEqual(["n1", "n1"]);
+    const { failed } = reconcileShard(nodeContextOf(cluster, "n1", reports), "logs/0");
+    expect(failed?.allocationId).toBe(given.isMissing ? "forced" : undefined);
+  });
 });
 
 describe("the shard reconciler", () => {
