@@ -63,6 +63,8 @@ describe("the simulator", () => {
     ["a leader with a slow disk is needed for each commit", "raft", 739885299],
     ["only a stopped node has the index that is adopted with a new name", "system", 676057531],
     ["two slots name a node that returns with an empty disk", "documents", 289959051],
+    ["the first upgrade meets a single master that has stored nothing", "chart", 320067346],
+    ["a write meets a new primary, a rollover and a block", "lifecycle", 728481019],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],
     ["only an outdated copy knows the stopped node of a forced primary", "documents", 652272646],
     ["a move for balance ends a scroll before a drain begins", "documents", 5005],

@@ -235,8 +235,17 @@ class Releases implements ActivePart {
     const values = drawValues(random, last);
     const template = Math.max(values.template, this.#startsOld ? 1 : 0);
     // With `join`, the operator is responsible for the volumes of new pods.
-    const join = values.join && ![...this.#workloads.claims.values()].some((one) => one.isForeign);
+    const hasForeign = [...this.#workloads.claims.values()].some((one) => one.isForeign);
+    const join = values.join && !hasForeign && !this.#isAloneAndEmpty;
     return { kind: "upgrade", values: { ...values, template, join }, random, changesCountMax };
+  }
+
+  /** With `join`, such a master would leave its cluster, and wait for another one. */
+  get #isAloneAndEmpty(): boolean {
+    const { startsOn, mastersCount } = this.#site.config;
+    const foundingVersion = 1;
+    const version = this.#checker.newest?.version ?? 0;
+    return startsOn === "raft" && mastersCount === 1 && version <= foundingVersion;
   }
 
   /** The image of the older release has no Job. */

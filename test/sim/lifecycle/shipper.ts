@@ -57,12 +57,14 @@ export class Shipper {
       const id = this.#newLine();
       return { index: target, action: "create", id, source: Buffer.from(id) } as const;
     });
+    const before = scene.state;
     const results = await applyWrites(this.#deps, writes, { waitMs });
     for (const [at, result] of results.entries()) {
       const id = writes[at]?.id ?? "";
       if ("error" in result) {
         scene.note(`  ${id} fails: ${result.error.message}`);
-        if (scene.config.isCalm) scene.findings.add("writes", result.error.message);
+        if (scene.config.isCalm && !isRepeatedIntoBlock(result.error.message, before, scene.state))
+          scene.findings.add("writes", result.error.message);
       } else this.#ids.set(result.index.name, id);
     }
     return results.every((result) => !("error" in result));
@@ -110,4 +112,13 @@ function withAliases(index: IndexRecord): IndexView {
     aliases: new Map(aliases),
     ...(stream && { stream }),
   };
+}
+
+/** A write that is repeated at a new primary may have been applied, so it follows no rollover. */
+function isRepeatedIntoBlock(message: string, before: ClusterState, after: ClusterState): boolean {
+  const [, shard, name = ""] =
+    /^shard (\d+) of (\S+) .* is blocked .* may have been applied$/.exec(message) ?? [];
+  const termIn = ({ indices }: ClusterState): number =>
+    indices.get(name)?.shards[Number(shard)]?.primaryTerm ?? NaN;
+  return termIn(after) > termIn(before);
 }
