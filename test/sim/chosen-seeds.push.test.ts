@@ -65,6 +65,7 @@ describe("the simulator", () => {
     ["two slots name a node that returns with an empty disk", "documents", 289959051],
     ["the first upgrade meets a single master that has stored nothing", "chart", 320067346],
     ["a write meets a new primary, a rollover and a block", "lifecycle", 728481019],
+    ["a guessed field changes an index just before its rollover", "lifecycle", 728481095],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],
     ["only an outdated copy knows the stopped node of a forced primary", "documents", 652272646],
     ["a move for balance ends a scroll before a drain begins", "documents", 5005],

@@ -157,6 +157,8 @@ export class LifecycleScene extends Site<LifecycleConfig> {
     if (lifecycle === undefined) return false;
     const wait = this.waitOf(name);
     if (wait === undefined) return true;
+    // Another change of the index came first, so the leader soon repeats the step.
+    if (wait.cause === "rejected" && wait.message.includes("read it again")) return true;
     // Three copies do not fit on the two warm nodes, so only a transition ends that wait.
     const lacksNode = wait.cause === "moves" && settings.numberOfReplicas > 1;
     if (shortWaits.includes(wait.cause) && !lacksNode) return true;
