@@ -10,23 +10,16 @@ import { wire } from "../../../src/common/net/protocol/load.js";
 
 const { GetClusterSettings, UpdateClusterSettings } = wire.AllocationAdmin.service;
 const key = "cluster.metadata.changes";
-const errorCodeTrailer = "quidditch-error-code";
 const callMs = 10_000;
 const changeMsMax = 60_000;
 
-/** gRPC recommends a repetition after `UNAVAILABLE`. A master that stops has done nothing. */
-function mayRepeat({ code, metadata }: ServiceError): boolean {
-  if (code === status.UNAVAILABLE) return true;
-  const [errorCode] = code === status.FAILED_PRECONDITION ? metadata.get(errorCodeTrailer) : [];
-  return errorCode === "stopping";
-}
-
+/** Repeats a call for as long as it fails with `UNAVAILABLE`, as gRPC recommends. */
 async function insist<Response>(call: (deadline: number) => Promise<Response>): Promise<Response> {
   for (const endMs = Date.now() + changeMsMax; ;) {
     try {
       return await call(Date.now() + callMs);
     } catch (thrown) {
-      if (!mayRepeat(thrown as ServiceError) || Date.now() > endMs) throw thrown;
+      if ((thrown as ServiceError).code !== status.UNAVAILABLE || Date.now() > endMs) throw thrown;
     }
     await sleep(50);
   }
