@@ -143,9 +143,12 @@ export function deletedIndices(state: ClusterState): DeletedIndex[] {
   }));
 }
 
-function notFoundReason(state: ClusterState, index: string): string {
-  const { indices, purges } = state;
-  const deletedNames = deletedIndices(state).map((one) => one.index_name);
+function notFoundReason(
+  { indices, purges }: ClusterState,
+  deleted: readonly DeletedIndex[],
+  index: string,
+): string {
+  const deletedNames = deleted.map((one) => one.index_name);
   const [backing] = groupByStream(deletedNames).get(index) ?? [];
   if (backing !== undefined && !indices.has(index))
     return `for a data stream, name its indices, such as ${backing}`;
@@ -166,12 +169,13 @@ async function findDeleted(
   const index = requireText(given, "index");
   const { state } = await deps.reader.read("linearizable", context);
   throwIfRejected(upgradeNeeded(state, "undelete", "keeping deleted indices"));
-  const [first, ...others] = deletedIndices(state).filter(
+  const deleted = deletedIndices(state);
+  const [first, ...others] = deleted.filter(
     (one) => one.index_name === index || one.index_uuid === index,
   );
   if (first !== undefined) return [first, ...others];
   const text =
-    `deleted index not found: ${index}; ${notFoundReason(state, index)}; to list the deleted indices: ` +
+    `deleted index not found: ${index}; ${notFoundReason(state, deleted, index)}; to list the deleted indices: ` +
     "`quidditch-admin index deleted`";
   throw new MasterError("index_not_found", text, { index });
 }
