@@ -148,14 +148,15 @@ describe("the WAL watchdog", () => {
   // The leader is member 9. The followers are numbered from 0.
   it.each([
     { syncsMs: [1], voters: [9, 0], candidates: [] },
-    { syncsMs: [1, 3000], voters: [9, 0, 1], candidates: [] },
-    { syncsMs: [1, 3000, 1], voters: [9, 0, 1], candidates: [] },
+    { syncsMs: [1, 6000], voters: [9, 0, 1], candidates: [] },
+    { syncsMs: [1, 6000, 1], voters: [9, 0, 1], candidates: [] },
     { syncsMs: [1, 1], silent: 1, voters: [9, 0, 1], candidates: [] },
     { syncsMs: [1, 800], voters: [9, 0, 1], candidates: [0] },
-    { syncsMs: [1, 1, 3000, 3000], voters: [9, 0, 1, 2, 3], candidates: [] },
-    { syncsMs: [1, 1, 1, 3000], voters: [9, 0, 1, 2, 3], candidates: [0, 1, 2] },
-    { syncsMs: [1, 1, 3000], voters: [9, 0, 1], votersOutgoing: [9, 0, 2], candidates: [] },
-  ])("hands over only if a quorum of voters responds and is faster: %j", async (given) => {
+    { syncsMs: [1, 2500], voters: [9, 0, 1], candidates: [0] },
+    { syncsMs: [1, 1, 6000, 6000], voters: [9, 0, 1, 2, 3], candidates: [] },
+    { syncsMs: [1, 1, 1, 6000], voters: [9, 0, 1, 2, 3], candidates: [0, 1, 2] },
+    { syncsMs: [1, 1, 6000], voters: [9, 0, 1], votersOutgoing: [9, 0, 2], candidates: [] },
+  ])("hands over only if a quorum of voters responds and is not slower: %j", async (given) => {
     const { syncsMs, silent, voters, votersOutgoing = [], candidates } = given;
     const one = watch();
     Object.assign(one, {
@@ -180,7 +181,8 @@ describe("the WAL watchdog", () => {
     [[1500, 1500], []],
     [[4000, 1000], []],
     [[500, 500], []],
-    [[1500, 5], []],
+    [[1500, 5], [1]],
+    [[3000, 5], []],
     [[400, 5], [1]],
   ])("waits 3 s beside syncs of %j ms, and hands over to %j", async (syncsMs, candidates) => {
     const one = watch();

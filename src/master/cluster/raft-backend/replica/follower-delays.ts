@@ -41,8 +41,9 @@ export class FollowerDelays {
   }
 
   /**
-   * Returns the followers that were much faster during the whole wait for the leader's disk, if
-   * such followers are a quorum. Otherwise, the election and each commit would need a slow disk.
+   * Returns the followers that were much faster during the whole wait for the leader's disk, if a
+   * quorum of followers was not slower. Otherwise, the election and each commit would need a disk
+   * that is as slow.
    */
   fasterThan(waitedMs: number): MemberId[] {
     const [first, last] = [this.#samples[0], this.#samples.at(-1)];
@@ -56,12 +57,13 @@ export class FollowerDelays {
     );
     const isWithin = (member: MemberId, delayMsMax: number): boolean =>
       during.every((sample) => this.#delayMs(sample, member) <= delayMsMax);
-    const faster = last.followers
-      .filter((one) => one.recentActive && isWithin(one.member, waitedMs / fasterDiskTimesMin))
+    const notSlower = last.followers
+      .filter((one) => one.recentActive && isWithin(one.member, waitedMs))
       .map(({ member }) => member);
     const { voters, votersOutgoing } = last.membership;
-    if (voteResult(voters, votersOutgoing, (voter) => faster.includes(voter)) !== "won") return [];
-    return faster.filter((member) => isWithin(member, successorDelayMsMax));
+    if (voteResult(voters, votersOutgoing, (one) => notSlower.includes(one)) !== "won") return [];
+    const delayMsMax = Math.min(waitedMs / fasterDiskTimesMin, successorDelayMsMax);
+    return notSlower.filter((member) => isWithin(member, delayMsMax));
   }
 
   /** The age of the oldest entry that the member lacked, which can be from just after a sample. */

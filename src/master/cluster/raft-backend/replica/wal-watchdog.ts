@@ -35,9 +35,9 @@ interface WatchdogDeps {
 
 /**
  * Watches the latency of the log's disk. A slow sync causes a warning. A sync that takes longer
- * than an election timeout makes this member transfer its leadership, if another disk is faster.
- * After 10 s without a completed sync, the process ends, so that it can be restarted elsewhere. If
- * the process itself was paused, the measurement restarts when it continues.
+ * than an election timeout makes this member transfer its leadership, if `FollowerDelays` finds a
+ * successor. After 10 s without a completed sync, the process ends, so that it can be restarted
+ * elsewhere. If the process itself was paused, the measurement restarts when it continues.
  */
 export class WalWatchdog {
   readonly #member: WatchedMember;
