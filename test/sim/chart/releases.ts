@@ -236,11 +236,12 @@ class Releases implements ActivePart {
     const template = Math.max(values.template, this.#startsOld ? 1 : 0);
     // With `join`, the operator is responsible for the volumes of new pods.
     const hasForeign = [...this.#workloads.claims.values()].some((one) => one.isForeign);
-    const join = values.join && !hasForeign && !this.#isAloneAndEmpty;
+    const leaves = this.#isAloneAndEmpty && values.raftCount > 1;
+    const join = values.join && !hasForeign && !leaves;
     return { kind: "upgrade", values: { ...values, template, join }, random, changesCountMax };
   }
 
-  /** With `join`, such a master would leave its cluster, and wait for another one. */
+  /** With more peers, such a master leaves its cluster. With `join`, it forms no new one. */
   get #isAloneAndEmpty(): boolean {
     const { startsOn, mastersCount } = this.#site.config;
     const foundingVersion = 1;

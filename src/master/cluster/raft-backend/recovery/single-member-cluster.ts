@@ -1,15 +1,16 @@
 /**
  * Lets a member leave a cluster of one to form a cluster with others. The cluster must never have
- * stored anything or had a second member. The member leaves when it restarts with --join or several
- * peers, or when it has no peers and is invited (`onInvited`) by founders: masters that form a new
- * cluster and have this member in their `peers`. It moves all data aside, takes a new ID and
- * continues like a member with an empty directory.
+ * stored anything or had a second member. The member leaves when it restarts with several peers,
+ * or with --join and another master as its peer. Without peers, it leaves when it is invited
+ * (`onInvited`) by founders: masters that form a new cluster and have this member in their `peers`.
+ * It moves all data aside, takes a new ID and continues like a member with an empty directory.
  *
  * The member checks its whole log at startup, before it serves requests. An invitation only
  * triggers a restart, so the member keeps its cluster if it has acknowledged a write in the
  * meantime. The new identity stores the addresses of the other founders, so that the member does
  * not found a cluster alone again.
  */
+import { areSameAddresses } from "../../../../common/base/host-port.js";
 import type { Logger } from "../../../../common/base/log.js";
 import type { Entry, MemberId } from "../../../raft/types.js";
 import type { Identity } from "../../../storage/data-directory.js";
@@ -57,8 +58,8 @@ export function withFounders(options: MemberOptions, { founders }: Identity): Me
   return Object.defineProperties({ ...options }, { ...own, peers: { value: founders } });
 }
 
-export function seeksOthers({ join, peers }: Pick<MemberOptions, "join" | "peers">): boolean {
-  return join || peers.length > 1;
+export function seeksOthers({ join, peers, peerAddress }: MemberOptions): boolean {
+  return peers.length > 1 || (join && !areSameAddresses(peers, [peerAddress]));
 }
 
 export interface FounderInvitationsDeps {

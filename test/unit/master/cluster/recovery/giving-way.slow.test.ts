@@ -100,6 +100,16 @@ describe("a single-member cluster without data", () => {
     await areOne(members, [0]);
   });
 
+  it("stays if its master has `join`, and no other peer than itself", async () => {
+    const members = prepared();
+    const id = await foundsAlone(members, 0);
+    await members.stop(0);
+    await members.restart(0, { peers: [members.addressOf(0)], join: true });
+    await members.leader([0]);
+    expect(members.idOf(0)).toBe(id);
+    await write(members, "kept");
+  });
+
   it("is discarded if its member is configured to join another cluster", async () => {
     const members = prepared();
     const peers = [members.addressOf(0), members.addressOf(1)];
