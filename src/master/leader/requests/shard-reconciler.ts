@@ -466,7 +466,8 @@ function isAssigned(copy: ShardCopy): boolean {
 
 /**
  * Returns an unassigned in-sync copy that was last on this node. Several slots can name the node,
- * so it prefers the copy that `entries` contains, and then one that is not known to be missing.
+ * so it prefers a copy in `entries`, unless its failure is known, and then one that is not known to
+ * be missing.
  */
 function awaitedCopyOf(
   { node }: NodeContext,
@@ -476,11 +477,13 @@ function awaitedCopyOf(
   const awaited = copies.filter(
     ({ nodeId, allocationId }) => nodeId === node.nodeId && inSync.includes(allocationId),
   );
-  return (
-    awaited.find((copy) => entries.some((one) => fits(one.allocationId, copy.allocationId))) ??
-    awaited.find((copy) => copy.state === "UNASSIGNED" && copy.reason !== "copy_missing") ??
-    awaited[0]
-  );
+  const isMissing = (copy: ShardCopy): boolean =>
+    copy.state === "UNASSIGNED" && copy.reason === "copy_missing";
+  const hasNews = (copy: ShardCopy): boolean => {
+    const entry = entries.find((one) => fits(one.allocationId, copy.allocationId));
+    return entry !== undefined && (!isMissing(copy) || problemOf(entry) === "");
+  };
+  return awaited.find(hasNews) ?? awaited.find((copy) => !isMissing(copy)) ?? awaited[0];
 }
 
 /**

@@ -94,6 +94,28 @@ describe("a shard copy that is missing from its assigned node", () => {
     const { failed } = reconcileShard(nodeContextOf(cluster, "n1", reports), "logs/0");
     expect(failed?.allocationId).toBe(given.isMissing ? "forced" : undefined);
   });
+
+  it.each([[[]], [[1]], [[2]]])("is found beside the failed copies %j on its node", (slots) => {
+    const cluster = StateFixture.withNodes(3);
+    cluster.upgrade();
+    cluster.startedIndex("logs", 2);
+    const healthy = { status: "healthy", reason: "" } as const;
+    for (const nodeId of ["n2", "n3"]) cluster.ok(nodeOffline(nodeId));
+    cluster.ok(nodeOffline("n2", healthy));
+    cluster.assign("logs", 2, "n2");
+    cluster.start("logs", 2);
+    for (const nodeId of ["n1", "n2"]) cluster.ok(nodeOffline(nodeId));
+    cluster.ok(nodeOffline("n2", healthy));
+    const reports = slots.map((slot) => {
+      return { ...reportedCopy(cluster, "logs", slot), failure: "corrupt" };
+    });
+    for (let round = 0; round < 2; round += 1) {
+      const { failed } = reconcileShard(nodeContextOf(cluster, "n2", reports), "logs/0");
+      if (failed) cluster.ok({ kind: "shard.failed", epoch: cluster.epoch, items: [failed] });
+    }
+    const missing = { nodeId: "n2", reason: "copy_missing" };
+    expect(cluster.shard("logs").copies).toMatchObject([{ nodeId: "n1" }, missing, missing]);
+  });
 });
 
 describe("the shard reconciler", () => {
