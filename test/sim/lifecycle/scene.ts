@@ -158,7 +158,7 @@ export class LifecycleScene extends Site<LifecycleConfig> {
     const wait = this.waitOf(name);
     if (wait === undefined) return true;
     // Another change of the index came first, so the leader soon repeats the step.
-    if (wait.cause === "rejected" && wait.message.includes("read it again")) return true;
+    if (wait.cause === "rejected" && wait.message.includes("is at version")) return true;
     // Three copies do not fit on the two warm nodes, so only a transition ends that wait.
     const lacksNode = wait.cause === "moves" && settings.numberOfReplicas > 1;
     if (shortWaits.includes(wait.cause) && !lacksNode) return true;

@@ -1,4 +1,6 @@
 /** A client that writes through the code of `quidditch-node`, with an outdated cluster state. */
+import { writeIndexNameOf } from "../../../src/master/api/opensearch/requests/index-selection.js";
+import { isWriteBlocked } from "../../../src/master/leader/requests/shard-reconciler.js";
 import type { IndexView } from "../../../src/node/library/routing/cluster-view.js";
 import { Router } from "../../../src/node/library/routing/router.js";
 import { IndexNames } from "../../../src/node/server/requests/index-names.js";
@@ -63,7 +65,8 @@ export class Shipper {
       const id = writes[at]?.id ?? "";
       if ("error" in result) {
         scene.note(`  ${id} fails: ${result.error.message}`);
-        if (scene.config.isCalm && !isRepeatedIntoBlock(result.error.message, before, scene.state))
+        const states = { before, after: scene.state };
+        if (scene.config.isCalm && !isRepeatedIntoBlock(result.error.message, target, states))
           scene.findings.add("writes", result.error.message);
       } else this.#ids.set(result.index.name, id);
     }
@@ -115,10 +118,16 @@ function withAliases(index: IndexRecord): IndexView {
 }
 
 /** A write that is repeated at a new primary may have been applied, so it follows no rollover. */
-function isRepeatedIntoBlock(message: string, before: ClusterState, after: ClusterState): boolean {
+function isRepeatedIntoBlock(
+  message: string,
+  target: string,
+  { before, after }: Record<"before" | "after", ClusterState>,
+): boolean {
   const [, shard, name = ""] =
     /^shard (\d+) of (\S+) .* is blocked .* may have been applied$/.exec(message) ?? [];
   const termIn = ({ indices }: ClusterState): number =>
     indices.get(name)?.shards[Number(shard)]?.primaryTerm ?? NaN;
-  return termIn(after) > termIn(before);
+  const index = after.indices.get(name);
+  if (index === undefined || !isWriteBlocked(index)) return false;
+  return termIn(after) > termIn(before) && writeIndexNameOf(target, after) !== name;
 }
