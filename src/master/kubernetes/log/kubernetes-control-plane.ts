@@ -415,7 +415,7 @@ export class KubernetesControlPlane implements ControlPlane {
     const { version } = state.cluster;
     this.#deps.logger.info(
       { event: "snapshot-restored", position, version },
-      "restored a snapshot",
+      "restored a state snapshot",
     );
     this.#hub.replace(state.cluster);
     this.#snapshotKeeper.onRestored(position);

@@ -505,7 +505,7 @@ export class SnapshotKeeper {
     this.#logBytes -= bytesBefore;
     this.#snapshotBytes = bytes;
     const tookMs = Math.round(clock.monotonicMs() - beganMs);
-    logger.info({ event: "snapshot-written", position, bytes, tookMs }, "wrote a snapshot");
+    logger.info({ event: "snapshot-written", position, bytes, tookMs }, "wrote a state snapshot");
   }
 
   async #noteNewest(): Promise<void> {

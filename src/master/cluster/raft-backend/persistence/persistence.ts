@@ -190,7 +190,7 @@ export class Persistence {
     if (bytes === undefined || this.#lastSnapshot !== previous) return;
     this.#lastSnapshot = { logIndex, bytes };
     const elapsedMs = Math.round(clock.monotonicMs() - started);
-    log.info({ event: "snapshot-taken", logIndex, bytes, elapsedMs }, "took a snapshot");
+    log.info({ event: "snapshot-taken", logIndex, bytes, elapsedMs }, "took a state snapshot");
     // Two snapshots are kept. The log must reach back to the older one, in case the newer one gets
     // damaged.
     if (previous.logIndex > 0 && !this.#isLastDamaged) wal.truncatePrefix(previous.logIndex);
