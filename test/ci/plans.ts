@@ -126,15 +126,17 @@ function longTests(): Part[] {
       files.filter((file) => file.startsWith(`test/e2e/${prefix}`)),
     );
   const strain = own("node-strain", "node-strain.");
+  const sizes = own("node-sizes", "node-sizes.");
   const restores = own("restores", "snapshot-restores.");
   const programs = own("programs", "programs/");
-  const taken = [strain, restores, programs].flatMap((step) => step.testFiles ?? []);
+  const taken = [strain, sizes, restores, programs].flatMap((step) => step.testFiles ?? []);
   const others = files.filter((file) => !taken.includes(file));
   return [
     ...numbered("tests", 3, (name, { number, count }) =>
       tests(name, shareOf(others, number - 1, count)),
     ),
     [strain.name, [strain]],
+    [sizes.name, [sizes]],
     [restores.name, [restores]],
     [programs.name, [downloadPrograms, programs]],
   ];

@@ -101,7 +101,7 @@ async function recoverWithCrash(
   expect(sentBytes).toBeLessThan(1.15 * (await metricOf(primary, "disk_bytes")));
 }
 
-// The tests mostly wait for the log to be trimmed.
+// Some tests wait for minutes until the log is trimmed.
 describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
   it("sends only the missed writes to a replica that returns after a crash", async (context) => {
     const count = 1_000_000;
