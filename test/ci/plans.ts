@@ -123,21 +123,22 @@ function longTests(): Part[] {
   const own = (name: string, prefix: string): Step =>
     tests(
       name,
-      files.filter((file) => file.startsWith(`test/e2e/${prefix}`)),
+      files.filter((file) => file.startsWith(`test/${prefix}`)),
     );
-  const strain = own("node-strain", "node-strain.");
-  const sizes = own("node-sizes", "node-sizes.");
-  const restores = own("restores", "snapshot-restores.");
-  const programs = own("programs", "programs/");
-  const taken = [strain, sizes, restores, programs].flatMap((step) => step.testFiles ?? []);
+  const single = [
+    own("histories", "unit/node/search/histories.long."),
+    own("node-strain", "e2e/node-strain."),
+    own("node-sizes", "e2e/node-sizes."),
+    own("restores", "e2e/snapshot-restores."),
+  ];
+  const programs = own("programs", "e2e/programs/");
+  const taken = [...single, programs].flatMap((step) => step.testFiles ?? []);
   const others = files.filter((file) => !taken.includes(file));
   return [
     ...numbered("tests", 3, (name, { number, count }) =>
       tests(name, shareOf(others, number - 1, count)),
     ),
-    [strain.name, [strain]],
-    [sizes.name, [sizes]],
-    [restores.name, [restores]],
+    ...single.map((step): Part => [step.name, [step]]),
     [programs.name, [downloadPrograms, programs]],
   ];
 }
