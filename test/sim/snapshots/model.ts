@@ -12,7 +12,7 @@ import type { RestoreOrigin } from "../../../src/common/model/restore-origin.js"
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import type { MemoryStore } from "../../support/node-library/memory-engine.js";
 import type { Scene } from "../replication/scene.js";
-import { linesAt, nameOf, placeOf, type Point, ShardModel } from "./shard-model.js";
+import { linesAt, nameOf, pathTo, placeOf, type Point, ShardModel } from "./shard-model.js";
 import type { StoredManifest } from "./stored-snapshots.js";
 
 interface RestoredShard {
@@ -26,6 +26,8 @@ export class Model {
   readonly manifests: Map<string, StoredManifest> = new Map<string, StoredManifest>();
   /** By UUID of a restored index: it must have each write that was acknowledged before this time. */
   readonly promisedMs: Map<string, number> = new Map<string, number>();
+  /** True if a node's clock was ahead while the repository had format 1, which cannot note that. */
+  hasUncorrectedJump = false;
   readonly #scene: Scene;
   /** Both maps use the name of a copy's folder. */
   readonly #shards = new Map<string, ShardModel>();
@@ -85,13 +87,21 @@ export class Model {
     const subject = `shard ${shard} of ${uuid} from ${JSON.stringify(origin)}`;
     findings.expect(equal.length > 0, "restore", () => `${subject} has other documents`);
     const beforeMs = this.promisedMs.get(uuid) ?? 0;
-    const lacked = equal.flatMap((state) => source.lackedBy(state, beforeMs) ?? []);
+    const lacked = equal
+      .flatMap((state) => source.lackedBy(state, beforeMs) ?? [])
+      .filter((point) => !this.#followsUncorrectedJump(point, until));
     findings.expect(
       lacked.length < equal.length,
       "moment",
       () => `${subject} lacks ${lacked.map(nameOf).join()}`,
     );
     coverage.count(equal[0] === mark ? "restored: mark" : "restored: later state");
+  }
+
+  /** A restore to a moment stops at the first entry with a later time. */
+  #followsUncorrectedJump(point: Point, until: number | "latest"): boolean {
+    if (until === "latest" || !this.hasUncorrectedJump) return false;
+    return pathTo(point).some(({ isAhead }) => isAhead === true);
   }
 
   #shardIn(folder: string): ShardModel {
