@@ -37,7 +37,7 @@ const isolated = [
 /** These run one by one at the end. */
 const alone = [
   "test/bench/work-budgets", // It counts work, which depends on the load of the machine.
-  "test/e2e/node-sizes", // Its four clusters need all cores.
+  "test/e2e/node-sizes", // Its clusters need all cores.
   "test/e2e/kubernetes", // It needs the default ports for the demo.
 ];
 

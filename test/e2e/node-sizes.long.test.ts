@@ -101,7 +101,7 @@ async function recoverWithCrash(
   expect(sentBytes).toBeLessThan(1.15 * (await metricOf(primary, "disk_bytes")));
 }
 
-// Some tests wait for minutes until the log is trimmed.
+// The tests mostly wait for the log to be trimmed.
 describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
   it("sends only the missed writes to a replica that returns after a crash", async (context) => {
     const count = 1_000_000;
@@ -140,6 +140,26 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
     await recoverWithCrash(context, cluster, { count, bytesPerSec });
   });
 
+  it("reclaims the disk space of overwritten and deleted documents", async (context) => {
+    const roundsCount = 128;
+    const cluster = await startCluster(context, 2);
+    await createBooks(cluster, 1);
+    for (let round = 0; round < roundsCount; round += 1) {
+      await writeLarge(cluster.node(), [...idsFrom(0, 8), ...idsFrom(8 * (round + 1), 8)]);
+      const deletions = idsFrom(8 * (round + 1), 8).map((id) => [id, undefined] as const);
+      await bulk(cluster.node(), "books", deletions);
+    }
+    const writtenBytes = roundsCount * 16 * largeBytes;
+    const bytesMax = diskBytesMax(Math.min(writtenBytes, logBytes) + 16 * largeBytes);
+    for (const node of cluster.nodes) await untilDiskBelow(node, bytesMax);
+    const bytes = await metricOf(cluster.node(), "disk_bytes");
+    await context.annotate(`${bytes} bytes on disk after ${writtenBytes} written ones`);
+    expect((await send(cluster.node(), "GET /books/_count")).body).toMatchObject({ count: 8 });
+  });
+});
+
+// It keeps both cores busy, so it runs after the others.
+describe("a small data node", { timeout: patienceMs }, () => {
   it("restarts within 256 MiB of memory, without reading its whole shard from disk", async (context) => {
     if (process.getuid?.() !== 0) return skipOptional(context, "needs root for a cgroup");
     const limitMib = 256;
@@ -187,22 +207,5 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
     expect(await bytesReadAfterCrash()).toBeLessThan((count * bytes) / 5);
     await untilQuiet(node);
     expect(await bytesReadAfterCrash()).toBeLessThan(64 * mebibyte);
-  });
-
-  it("reclaims the disk space of overwritten and deleted documents", async (context) => {
-    const roundsCount = 128;
-    const cluster = await startCluster(context, 2);
-    await createBooks(cluster, 1);
-    for (let round = 0; round < roundsCount; round += 1) {
-      await writeLarge(cluster.node(), [...idsFrom(0, 8), ...idsFrom(8 * (round + 1), 8)]);
-      const deletions = idsFrom(8 * (round + 1), 8).map((id) => [id, undefined] as const);
-      await bulk(cluster.node(), "books", deletions);
-    }
-    const writtenBytes = roundsCount * 16 * largeBytes;
-    const bytesMax = diskBytesMax(Math.min(writtenBytes, logBytes) + 16 * largeBytes);
-    for (const node of cluster.nodes) await untilDiskBelow(node, bytesMax);
-    const bytes = await metricOf(cluster.node(), "disk_bytes");
-    await context.annotate(`${bytes} bytes on disk after ${writtenBytes} written ones`);
-    expect((await send(cluster.node(), "GET /books/_count")).body).toMatchObject({ count: 8 });
   });
 });
