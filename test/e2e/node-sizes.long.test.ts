@@ -1,5 +1,6 @@
 /** The traffic, memory and disk use of quidditch-node. */
 import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { describe, expect, it, type TestContext } from "vitest";
@@ -55,7 +56,12 @@ async function untilDiskBelow(node: StartedNode, bytesMax: number): Promise<void
   await eventually(`${node.nodeId} uses less than ${bytesMax} bytes`, probe, patienceMs);
 }
 
-/** The kernel counts writes to sockets and files together, and merges follow 10 s after a load. */
+/** The main thread writes to the sockets, and the other threads to the databases. */
+function sentBytesOf({ process: { pid } }: StartedNode): number {
+  return Number(/wchar: (\d+)/.exec(readFileSync(`/proc/${pid}/task/${pid}/io`, "utf8"))?.[1]);
+}
+
+/** Merges follow 10 s after a load. */
 async function untilQuiet(node: StartedNode): Promise<void> {
   const probe = async (): Promise<true | undefined> => {
     const bytesBefore = ioBytesOf(node, "wchar");
@@ -118,10 +124,10 @@ describe("a data node", { concurrent: true, timeout: patienceMs }, () => {
     const padding = "A".repeat(2000);
     for (const id of idsFrom(count - 100, 100)) await bulk(primary, "books", [[id, { padding }]]);
     await untilQuiet(primary);
-    const bytesBefore = ioBytesOf(primary, "wchar");
+    const bytesBefore = sentBytesOf(primary);
     replica.process.start();
     await untilGreen(cluster, "books");
-    const sentBytes = ioBytesOf(primary, "wchar") - bytesBefore;
+    const sentBytes = sentBytesOf(primary) - bytesBefore;
     await context.annotate(`sent ${sentBytes} bytes for ${100 * padding.length} missed ones`);
     expect(sentBytes).toBeGreaterThan(100 * padding.length);
     expect(sentBytes).toBeLessThan(200 * padding.length);
