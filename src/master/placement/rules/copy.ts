@@ -23,7 +23,7 @@ import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { Loads } from "../view/loads.js";
 import { yes, type CopyQuestion, type Decision } from "./decision.js";
-import { isLostReplica, lostReplicas } from "../../state/indices/lost-replicas.js";
+import { lostReplicas } from "../../state/indices/lost-replicas.js";
 
 const allowRebalance = clusterSettings.allowRebalance.key;
 const maxRetries = indexSettings.maxRetries.key;
@@ -47,9 +47,9 @@ export function decideRecoverable(question: CopyQuestion): Decision {
   const primary = activePrimary(shard);
   if (primary === undefined)
     return { verdict: "no", code: "primary_inactive", text: "waiting for the primary to start" };
-  // A new copy would take the place of this one in the in-sync set.
+  // A new copy could replace a lost replica: in the in-sync set, or on the disk of its node.
   const isKept =
-    isLostReplica(shard, copy) &&
+    lostReplicas(shard).length > 0 &&
     leaderStats.isSilentSince?.(primary.nodeId, view.lastLossMs(question)) === true;
   if (!isKept) return yes;
   const text = `waiting until ${primary.nodeId}, which has the primary, responds or is lost`;

@@ -41,4 +41,17 @@ describe("the rule that a shard copy needs a source for its data", () => {
     cluster.ok(nodeOffline("n1"));
     expect(answer()).toBe(inactive);
   });
+
+  it.each([1, 2])("places no replica in slot %i while a silent primary has a lost one", (slot) => {
+    const cluster = StateFixture.withNodes(3);
+    cluster.upgrade();
+    cluster.startedIndex("logs", 1);
+    cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
+    cluster.ok(nodeOffline("n2"));
+    const verdictOf = (isSilent: boolean): string => {
+      const leaderStats = { isSilentSince: () => isSilent };
+      return decideRecoverable(copyQuestion(cluster, { slot, leaderStats })).verdict;
+    };
+    expect([verdictOf(true), verdictOf(false)]).toEqual(["no", "yes"]);
+  });
 });
