@@ -15,6 +15,7 @@ import { adminProgram, eventually, systemPath } from "../support/processes.js";
 const count = 2000;
 const patienceMs = 60_000;
 let cluster: ProcessCluster;
+let slowBytesPerSecond = 100;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start(1, 2);
@@ -50,7 +51,9 @@ async function limitRestores(perSecond: string): Promise<void> {
 
 /** Begins a restore whose first attempt would take over 20 minutes, and returns its node. */
 async function slowRestore(name: string): Promise<StartedNode> {
-  await limitRestores("100b");
+  // With an unchanged limit, a node would first wait for the last download of the previous test.
+  slowBytesPerSecond += 1;
+  await limitRestores(`${slowBytesPerSecond}b`);
   await call("POST /_snapshot/backups/first/_restore", {
     rename_pattern: "books",
     rename_replacement: name,
