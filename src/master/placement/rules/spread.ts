@@ -5,6 +5,7 @@
 import { counted } from "../../../common/base/counted.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import { copiesCountOf, type IndexSettings } from "../../../common/model/model.js";
+import { isLostReplica } from "../../state/indices/lost-replicas.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
 import { forcePrefix } from "../../../common/model/setting-families.js";
 import { clusterSettings } from "../../../common/model/settings-table.js";
@@ -19,11 +20,17 @@ const hostSetting = clusterSettings.sameShardHost.key;
  */
 export function decideSameShard(question: NodeQuestion): Decision {
   const { loads, key, node, view } = question;
-  if (loads.holds(node.nodeId, key)) {
+  if (loads.holds(node.nodeId, key) || replacesLostReplica(question)) {
     const text = `${node.nodeId} already has a copy of this shard`;
     return { verdict: "no", code: "same_shard", text };
   }
   return allocationSettings(view.state.settings).sameShardHost ? decideSameHost(question) : yes;
+}
+
+/** The primary may be lost, too. For unassigned copies, `decideRecoverable` checks that. */
+function replacesLostReplica({ copy, shard, node }: NodeQuestion): boolean {
+  if (copy.state === "UNASSIGNED") return false;
+  return shard.copies.some((one) => one.nodeId === node.nodeId && isLostReplica(shard, one));
 }
 
 function decideSameHost({ loads, key, node, view, shard, copy }: NodeQuestion): Decision {

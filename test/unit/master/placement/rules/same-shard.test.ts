@@ -7,6 +7,7 @@ import {
   decisionText,
 } from "../../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../../support/data-nodes/report-builders.js";
+import { nodeOffline } from "../../../../support/state/commands.js";
 import { StateFixture } from "../../../../support/state/state-fixture.js";
 
 const hostSetting = "cluster.routing.allocation.same_shard.host";
@@ -28,6 +29,17 @@ const onHost =
   `[${hostSetting}=true] (${hostSetting})`;
 
 describe("the rule that separates a shard's copies", () => {
+  it.each([0, 1])("rejects a move of slot %i to the node of a lost replica", (slot) => {
+    const cluster = StateFixture.withNodes(4);
+    cluster.upgrade();
+    cluster.startedIndex("logs", 2);
+    cluster.ok(nodeOffline("n3"));
+    cluster.ok(nodeOffline("n3", { status: "healthy", reason: "" }));
+    const verdictOf = (nodeId: string, asked = slot): string =>
+      decideSameShard(nodeQuestion(cluster, nodeId, { slot: asked })).verdict;
+    expect([verdictOf("n3"), verdictOf("n4"), verdictOf("n3", 2)]).toEqual(["no", "yes", "yes"]);
+  });
+
   it.each([
     ["rejects a replica on the primary's node", "n1", "false", onNode],
     ["allows a replica on the primary's host if same_shard.host is off", "n2", "false", "yes"],
