@@ -361,7 +361,8 @@ export class RaftMember implements ClusterMember {
   async #restore(bootstrapRecord: BootstrapRecord): Promise<RunningMember | undefined> {
     const running = await this.#open(bootstrapRecord, false);
     await this.#listening;
-    if (!running.holdsNothing || !seeksOthers(this.#options)) return running;
+    const self = { nonce: this.#nonce, transport: this.#transport };
+    if (!running.holdsNothing || !(await seeksOthers(this.#options, self))) return running;
     await closeFiles(running);
     await this.#transport.close();
     await this.#openedDir.ledger?.close();

@@ -58,8 +58,15 @@ export function withFounders(options: MemberOptions, { founders }: Identity): Me
   return Object.defineProperties({ ...options }, { ...own, peers: { value: founders } });
 }
 
-export function seeksOthers({ join, peers, peerAddress }: MemberOptions): boolean {
-  return peers.length > 1 || (join && !areSameAddresses(peers, [peerAddress]));
+/** The only peer can be this process under another name, which a probe shows. */
+export async function seeksOthers(
+  { join, peers, peerAddress }: MemberOptions,
+  self: { readonly nonce: number; readonly transport: Pick<Transport, "probe"> },
+): Promise<boolean> {
+  if (peers.length > 1) return true;
+  if (!join || areSameAddresses(peers, [peerAddress])) return false;
+  const probed = await probeAll(peers, self);
+  return probed.every(({ response }) => response?.nonce !== self.nonce);
 }
 
 export interface FounderInvitationsDeps {

@@ -100,15 +100,20 @@ describe("a single-member cluster without data", () => {
     await areOne(members, [0]);
   });
 
-  it("stays if its master has `join`, and no other peer than itself", async () => {
-    const members = prepared();
-    const id = await foundsAlone(members, 0);
-    await members.stop(0);
-    await members.restart(0, { peers: [members.addressOf(0)], join: true });
-    await members.leader([0]);
-    expect(members.idOf(0)).toBe(id);
-    await write(members, "kept");
-  });
+  it.each(["address", "name"])(
+    "stays with `join` and its own %s as the only peer",
+    async (kind) => {
+      const members = prepared();
+      members.network.addressesByName.set("own:9300", members.addressOf(0));
+      const peers = [kind === "name" ? "own:9300" : members.addressOf(0)];
+      const id = await foundsAlone(members, 0);
+      await members.stop(0);
+      await members.restart(0, { peers, join: true });
+      await members.leader([0]);
+      expect(members.idOf(0)).toBe(id);
+      await write(members, "kept");
+    },
+  );
 
   it("is discarded if its member is configured to join another cluster", async () => {
     const members = prepared();
