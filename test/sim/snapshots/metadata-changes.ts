@@ -90,12 +90,11 @@ export async function jumpClock({ home, random, model }: Stage, lastsMs: number)
   if (home.hasWrongClock) return;
   const node = chance(random, 0.4) ? pick(random, home.nodes) : undefined;
   const owner = node ?? home;
-  const hasId = home.state.repositories.get(repository)?.id !== undefined;
   const name = node?.nodeId ?? "the masters";
   owner.clockLeadMs = pick(random, [20, 3000]) * minuteMs;
   home.note(`the clock of ${name} is ${owner.clockLeadMs / 1000} s ahead`);
   await home.wait(600 + lastsMs);
   owner.clockLeadMs = 0;
-  model.hasUncorrectedJump ||= node !== undefined && !hasId;
+  model.onJumpEnded(home.state.repositories.get(repository)?.id !== undefined);
   home.note(`the clock of ${name} is right`);
 }

@@ -26,8 +26,10 @@ export class Model {
   readonly manifests: Map<string, StoredManifest> = new Map<string, StoredManifest>();
   /** By UUID of a restored index: it must have each write that was acknowledged before this time. */
   readonly promisedMs: Map<string, number> = new Map<string, number>();
-  /** True if a node's clock was ahead while the repository had format 1, which cannot note that. */
-  hasUncorrectedJump = false;
+  /** The entries of the current jump of a clock. */
+  readonly #ahead: Point[] = [];
+  /** The entries of the jumps that ended in repository format 1, which cannot note a correction. */
+  readonly #uncorrected = new Set<Point>();
   readonly #scene: Scene;
   /** Both maps use the name of a copy's folder. */
   readonly #shards = new Map<string, ShardModel>();
@@ -47,14 +49,21 @@ export class Model {
       this.#restored.set(folderName(uuid, shard), { uuid, shard, origin });
   }
 
+  onJumpEnded(hasRepositoryId: boolean): void {
+    for (const point of this.#ahead.splice(0)) if (!hasRepositoryId) this.#uncorrected.add(point);
+  }
+
   onBatch(store: MemoryStore, batch: StoreBatch, folder: string): void {
     const progress = JSON.parse(batch.progress) as Progress;
     const name = basename(dirname(folder));
     const shard = this.#shardIn(name);
     for (const { position, bytes } of batch.log) {
       const isKnown = shard.find({ position, runId: runAt(progress, position)?.id ?? "" });
-      if (!isKnown)
-        shard.addEntry(decodeEntry(bytes).entry, progress, this.#scene.cluster.clock.wallMs());
+      if (isKnown) continue;
+      const { entry } = decodeEntry(bytes);
+      shard.addEntry(entry, progress, this.#scene.cluster.clock.wallMs());
+      const point = shard.find(placeOf(entry));
+      if (point?.isAhead === true) this.#ahead.push(point);
     }
     if (!isConsistent(progress) || shard.find(endMark(progress))) return;
     const root = shard.addRoot(progress, [...store.documents.values()]);
@@ -100,8 +109,8 @@ export class Model {
 
   /** A restore to a moment stops at the first entry with a later time. */
   #followsUncorrectedJump(point: Point, until: number | "latest"): boolean {
-    if (until === "latest" || !this.hasUncorrectedJump) return false;
-    return pathTo(point).some(({ isAhead }) => isAhead === true);
+    if (until === "latest") return false;
+    return pathTo(point).some((one) => this.#uncorrected.has(one));
   }
 
   #shardIn(folder: string): ShardModel {
