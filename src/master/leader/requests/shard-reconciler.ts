@@ -479,11 +479,11 @@ function awaitedCopyOf(
   );
   const isMissing = (copy: ShardCopy): boolean =>
     copy.state === "UNASSIGNED" && copy.reason === "copy_missing";
-  const hasNews = (copy: ShardCopy): boolean => {
+  const isWorthChecking = (copy: ShardCopy): boolean => {
     const entry = entries.find((one) => fits(one.allocationId, copy.allocationId));
     return entry !== undefined && (!isMissing(copy) || problemOf(entry) === "");
   };
-  return awaited.find(hasNews) ?? awaited.find((copy) => !isMissing(copy)) ?? awaited[0];
+  return awaited.find(isWorthChecking) ?? awaited.find((copy) => !isMissing(copy)) ?? awaited[0];
 }
 
 /**
