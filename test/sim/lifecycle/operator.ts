@@ -90,7 +90,10 @@ export async function rollOver(scene: LifecycleScene, target: Target): Promise<v
     // The gap avoids the names of dangling and adopted indices.
     const number = Number(index.name.slice(-6)) + 100 + scene.random.below(1000);
     const name = `app-${String(number).padStart(6, "0")}`;
-    const rollover = { alias: target, indexName: index.name };
+    // The REST route records the rollover. Older releases did not, so a policy needs the setting.
+    const isDeclared = Object.values(index.settings.custom).includes(target);
+    const record = isDeclared ? {} : { metConditions: {} };
+    const rollover = { alias: target, indexName: index.name, ...record };
     await scene.propose(indexCreate(name, { ...index.settings, custom: {} }, { rollover }));
   }
 }
