@@ -59,15 +59,15 @@ export class Shipper {
       const id = this.#newLine();
       return { index: target, action: "create", id, source: Buffer.from(id) } as const;
     });
-    const before = scene.state;
+    const termsBefore = servedTerms(scene);
     const results = await applyWrites(this.#deps, writes, { waitMs });
     for (const [at, result] of results.entries()) {
       const id = writes[at]?.id ?? "";
       if ("error" in result) {
         scene.note(`  ${id} fails: ${result.error.message}`);
-        const states = { before, after: scene.state };
-        if (scene.config.isCalm && !isRepeatedIntoBlock(result.error.message, target, states))
-          scene.findings.add("writes", result.error.message);
+        const { message } = result.error;
+        if (scene.config.isCalm && !wasOvertaken(scene, { target, message, termsBefore }))
+          scene.findings.add("writes", message);
       } else this.#ids.set(result.index.name, id);
     }
     return results.every((result) => !("error" in result));
@@ -117,17 +117,34 @@ function withAliases(index: IndexRecord): IndexView {
   };
 }
 
-/** A write that is repeated at a new primary may have been applied, so it follows no rollover. */
-function isRepeatedIntoBlock(
-  message: string,
-  target: string,
-  { before, after }: Record<"before" | "after", ClusterState>,
+/** By the key of each shard: the highest term in which a node serves it. */
+function servedTerms({ nodes }: LifecycleScene): Map<string, number> {
+  const terms = new Map<string, number>();
+  for (const { key, authority } of nodes.flatMap(({ copies }) => copies)) {
+    if (authority !== undefined) terms.set(key, Math.max(authority.term, terms.get(key) ?? 0));
+  }
+  return terms;
+}
+
+interface FailedWrite {
+  readonly target: string;
+  readonly message: string;
+  readonly termsBefore: ReadonlyMap<string, number>;
+}
+
+/**
+ * True if a new term has interrupted the write, and the policy has blocked or closed the old index
+ * of a rollover. Such a write may have been applied, so it follows no rollover.
+ */
+function wasOvertaken(
+  scene: LifecycleScene,
+  { target, message, termsBefore }: FailedWrite,
 ): boolean {
-  const [, shard, name = ""] =
-    /^shard (\d+) of (\S+) .* is blocked .* may have been applied$/.exec(message) ?? [];
-  const termIn = ({ indices }: ClusterState): number =>
-    indices.get(name)?.shards[Number(shard)]?.primaryTerm ?? NaN;
-  const index = after.indices.get(name);
+  const pattern = /^shard (\d+) of (\S+) .* (?:is blocked|was closed).* may have been applied$/;
+  const [, shard = "", name = ""] = pattern.exec(message) ?? [];
+  const index = scene.state.indices.get(name);
   if (index === undefined || !isWriteBlocked(index)) return false;
-  return termIn(after) > termIn(before) && writeIndexNameOf(target, after) !== name;
+  const key = `${name}:${shard}`;
+  const hasNewTerm = (servedTerms(scene).get(key) ?? NaN) > (termsBefore.get(key) ?? NaN);
+  return hasNewTerm && writeIndexNameOf(target, scene.state) !== name;
 }
