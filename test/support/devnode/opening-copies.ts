@@ -13,6 +13,8 @@ export function reportAsOpening(node: SimulatedNode, isOpening: () => boolean): 
     if (method !== "GetNodeStats" || !isOpening()) return response;
     const { shards } = response as DataNodeStats__Output;
     const state = "SHARD_STATE_INITIALIZING";
-    return { ...response, shards: shards.map((shard) => ({ ...shard, state })) };
+    // With this version, the state would mean that the recovery of the copy has never finished.
+    const opening = shards.map((shard) => ({ ...shard, state, index_version: undefined }));
+    return { ...response, shards: opening };
   };
 }
