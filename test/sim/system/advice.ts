@@ -61,7 +61,7 @@ function isJustified(scene: Scene, failure: Failure, wasKnown: boolean): boolean
   // A node that has failed to create a copy is not asked again for some seconds.
   const isPaused = output.includes("allocation is retried later");
   const isBlocked = isClusterReadOnly(scene.state) && output.includes("to remove the block");
-  const isTrue = [namesDownNode, lacksShard, namesFailedCopy].some((check) =>
+  const isTrue = [namesDownNode, namesOpeningNode, lacksShard, namesFailedCopy].some((check) =>
     check(scene, failure),
   );
   return isEarly || isPaused || isBlocked || isTrue;
@@ -95,6 +95,12 @@ function namesFailedCopy({ cluster, machines }: Scene, failure: Failure): boolea
 function namesDownNode({ machines }: Scene, { output }: Failure): boolean {
   const [, nodeId] = /node \[(\w+)\].* does not answer.*start it/.exec(output) ?? [];
   return nodeId !== undefined && !machines.isUp(nodeId);
+}
+
+/** True if the rejection names a node that is opening its copies, or was at its last report. */
+function namesOpeningNode({ machines }: Scene, { output }: Failure): boolean {
+  const [, nodeId] = /node \[(\w+)\] is still opening/.exec(output) ?? [];
+  return nodeId !== undefined && (machines.isOpening(nodeId) || !machines.isKnown);
 }
 
 /** True if an adoption was rejected because of a shard that really is on no running node. */

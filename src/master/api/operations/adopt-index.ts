@@ -310,8 +310,13 @@ function requireRenamable(
   state: ClusterState,
 ): void {
   throwIfRejected(upgradeNeeded(state, "renaming", "adopting an index under another name"));
-  const old = copies.find(({ indexVersion }) => indexVersion === undefined);
-  if (old !== undefined) throw cannotRenameError(name, old.nodeId);
+  const { nodeId } = copies.find(({ indexVersion }) => indexVersion === undefined) ?? {};
+  if (nodeId === undefined) return;
+  const node = state.nodes.get(nodeId);
+  if (node === undefined || !hasCapability(node, "index_records"))
+    throw cannotRenameError(name, nodeId);
+  const text = `node [${nodeId}] is still opening its copy of index [${name}]; try again later`;
+  throw new MasterError("wrong_state", text, { index: name, nodeId });
 }
 
 function recordWarnings(
