@@ -245,6 +245,7 @@ async function findIndex(given: RequestedIndex, sources: Sources): Promise<Found
   // A report that arrives during the next calls must not count, because its copies are not listed.
   const hasReported = reportersNow(sources);
   const copies = await withCurrentPrimaries(reported, sources.leaderQueries);
+  requireOpened(name, copies, sources.state);
   const { stored, peersOf } = await indexFactsOf({ name, copies }, sources.leaderQueries);
   if (newName !== name) requireRenamable(name, copies, sources.state);
   const uuid = requested.uuid || sources.newId();
@@ -310,13 +311,19 @@ function requireRenamable(
   state: ClusterState,
 ): void {
   throwIfRejected(upgradeNeeded(state, "renaming", "adopting an index under another name"));
-  const { nodeId } = copies.find(({ indexVersion }) => indexVersion === undefined) ?? {};
-  if (nodeId === undefined) return;
-  const node = state.nodes.get(nodeId);
-  if (node === undefined || !hasCapability(node, "index_records"))
-    throw cannotRenameError(name, nodeId);
-  const text = `node [${nodeId}] is still opening its copy of index [${name}]; try again later`;
-  throw new MasterError("wrong_state", text, { index: name, nodeId });
+  const old = copies.find(({ indexVersion }) => indexVersion === undefined);
+  if (old !== undefined) throw cannotRenameError(name, old.nodeId);
+}
+
+/** A node shows its record of the index only after it has opened the copy. */
+function requireOpened(name: string, copies: readonly ShardHolding[], state: ClusterState): void {
+  for (const { nodeId, phase, indexVersion } of copies) {
+    const node = state.nodes.get(nodeId);
+    if (phase !== "initializing" || indexVersion !== undefined) continue;
+    if (node === undefined || !hasCapability(node, "index_records")) continue;
+    const text = `node [${nodeId}] is still opening its copy of index [${name}]; try again later`;
+    throw new MasterError("wrong_state", text, { index: name, nodeId });
+  }
 }
 
 function recordWarnings(
