@@ -49,7 +49,7 @@ const bugs: readonly Bug[] = [
     name: "advice-names-most-documents",
     needs: "loseNewestNode",
     file: "master/placement/view/remaining-copies.ts",
-    find: "chooseCopy(copies).ranked",
+    find: "rankForForcing(copies)",
     replace: `chooseCopy(copies).ranked.${byDocuments}`,
     foundBy: "advice",
   },

@@ -13,7 +13,7 @@ import {
 } from "../../placement/explain/explain.js";
 import { type ShardAtRisk, checkRestartInSteps } from "../../placement/explain/safe-to-restart.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
-import { chooseCopy } from "../../placement/view/copy-choice.js";
+import { rankForForcing } from "../../placement/view/copy-choice.js";
 import { counted } from "../../../common/base/counted.js";
 import { MasterError } from "../../../common/base/errors.js";
 import { sortedStrings } from "../../../common/base/sorted.js";
@@ -230,7 +230,7 @@ async function danglingCopies(
   const losses = new CopyLosses(queries);
   const copies = await losses.copiesOf(state, { indexName, indexUuid, shard });
   const primary = primaryAmong(state, indexName, copies);
-  const [newest] = chooseCopy(copies).ranked;
+  const [newest] = rankForForcing(copies);
   const describe = async (nodeId: string): Promise<UnservedCopy> => {
     const copy = copies.find((one) => one.nodeId === nodeId);
     const counts = {
@@ -239,7 +239,7 @@ async function danglingCopies(
       ...(primary && { primary_docs_count: primary.docsCount }),
     };
     if (copy === undefined) return counts;
-    if (primary === undefined) return { ...counts, is_newest: copy === newest };
+    if (primary === undefined) return { ...counts, is_newest: nodeId === newest?.nodeId };
     const [own, primaryOwn] = await Promise.all([
       losses.describe(copy, primary),
       losses.describe(primary, copy),

@@ -50,6 +50,17 @@ export function chooseCopy<Copy extends HeldCopy>(
 }
 
 /**
+ * Ranks the copies for a forced primary, the best first. A copy whose recovery has failed counts if
+ * it still reports the end of its log, because its documents then fit that log.
+ */
+export function rankForForcing<Copy extends HeldCopy>(copies: readonly Copy[]): readonly Copy[] {
+  const isIntact = ({ phase, logTerm }: Copy): boolean =>
+    phase === "initializing" && logTerm !== undefined;
+  return chooseCopy(copies.map((copy) => (isIntact(copy) ? { ...copy, failure: "" } : copy)))
+    .ranked;
+}
+
+/**
  * True if another copy has a later write of the term of this primary. A primary syncs a write
  * before it sends it. So its disk was reset, or its report is older.
  */

@@ -3,7 +3,7 @@ import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { hasCapability, type IndexRecord, type ShardRecord } from "../../../common/model/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { ClusterView } from "./cluster-view.js";
-import { chooseCopy } from "./copy-choice.js";
+import { rankForForcing } from "./copy-choice.js";
 import type { LeaderStats } from "./leader-stats.js";
 
 interface Question {
@@ -32,7 +32,7 @@ export function nodesWithRemainingCopy({ view, leaderStats, index, shard }: Ques
     ...shard.copies.filter(({ role, state }) => role === "replica" && state === "UNASSIGNED"),
     ...shard.superseded.toReversed(),
   ].filter(({ nodeId }) => reports.has(nodeId) && reports.get(nodeId) === undefined);
-  return [...new Set([...chooseCopy(copies).ranked, ...unreported].map(({ nodeId }) => nodeId))];
+  return [...new Set([...rankForForcing(copies), ...unreported].map(({ nodeId }) => nodeId))];
 }
 
 /** Returns the field for a forced primary, which must outrank each copy that a node reports. */

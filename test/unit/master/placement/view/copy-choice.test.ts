@@ -7,6 +7,7 @@ import {
   chooseCopy,
   type HeldCopy,
   mayHaveOwnWrites,
+  rankForForcing,
   termAfterGap,
 } from "../../../../../src/master/placement/view/copy-choice.js";
 import { limits } from "../../../../../src/common/model/limits.js";
@@ -32,6 +33,18 @@ function orderOf(copies: readonly HeldCopy[]): string[] {
 }
 
 describe("the choice among the copies of a shard", () => {
+  it("lets an operator force a copy after a failed recovery, if it has an intact log", () => {
+    const failed = { failure: "the primary is gone", phase: "initializing" } as const;
+    const copies = [
+      copy("older"),
+      copy("intact", { ...failed, logPosition: 11 }),
+      copy("partial", { ...failed, logTerm: undefined, logPosition: undefined }),
+      copy("damaged", { failure: "disk error", logPosition: 12 }),
+    ];
+    expect(rankForForcing(copies).map(({ nodeId }) => nodeId)).toEqual(["intact", "older"]);
+    expect(orderOf(copies)).toEqual(["older"]);
+  });
+
   it("ranks by the term of the last write, and then by its position", () => {
     const copies = [
       copy("longest", { logPosition: 90 }),
