@@ -50,7 +50,7 @@ const bugs: readonly Bug[] = [
     needs: "loseNewestNode",
     file: "master/placement/view/remaining-copies.ts",
     find: "rankForForcing(copies)",
-    replace: `chooseCopy(copies).ranked.${byDocuments}`,
+    replace: `rankForForcing(copies).${byDocuments}`,
     foundBy: "advice",
   },
   {
