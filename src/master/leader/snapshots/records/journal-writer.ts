@@ -51,6 +51,8 @@ export class JournalWriter {
   #frozen: { upload: Upload; lines: RecordLine[]; count: number } | undefined;
   #begunAtMs = 0;
   #clockOffsetMs = 0;
+  /** The lowest offset of the wall clock among the finished uploads. */
+  #storedOffsetMs = Infinity;
   /** Grows by one interval with each upload. */
   #creditAtMs = -Infinity;
   #uploadedAtMs = -Infinity;
@@ -80,6 +82,12 @@ export class JournalWriter {
   get hasClockJumped(): boolean {
     const { context } = this.#parts;
     return isJump(context.wallMs() - context.monotonicMs(), this.#clockOffsetMs);
+  }
+
+  /** False if each finished upload is from a clock that was ahead. No reader knows their times. */
+  get hasDatedUpload(): boolean {
+    const { context } = this.#parts;
+    return this.#storedOffsetMs < context.wallMs() - context.monotonicMs() + limits.clockStepMsMin;
   }
 
   add(change: Change): void {
@@ -151,6 +159,7 @@ export class JournalWriter {
     if (this.#frozen !== frozen) return;
     this.#frozen = undefined;
     this.#last = { ...upload, key: lastKey };
+    this.#storedOffsetMs = Math.min(this.#storedOffsetMs, upload.atMs - upload.uptimeMs);
     if (upload.number === 0) this.#begunAtMs = upload.uptimeMs;
     if (this.gap.toMs === Infinity) this.gap = { ...this.gap, toMs: upload.uptimeMs + 1 };
     for (const { snapshotId, lines: done } of this.#pending.splice(0, count)) {

@@ -80,7 +80,7 @@ export class Recorder {
     const completeMs = Math.min(behindSinceMs, Math.floor(this.#parts.context.monotonicMs())) - 1;
     return {
       completeMs,
-      gap: { ...gap, fromMs },
+      gap: { fromMs, toMs: writer.hasDatedUpload ? gap.toMs : Infinity },
       earlierGaps: this.#earlierGaps,
       problem: task.problem?.message ?? "",
     };
