@@ -73,6 +73,7 @@ describe("the simulator", () => {
     ["an index is adopted while its node opens the copy with the record", "system", 269868046],
     ["the newest remaining copy has lost the source of its recovery", "documents", 483255159],
     ["the only record of a leader is from a clock that was ahead", "snapshots", 431093163],
+    ["the snapshot that began a new chain is deleted", "snapshots", 87],
     ["a write meets a new primary, a rollover and a block", "lifecycle", 728481019],
     ["a guessed field changes an index just before its rollover", "lifecycle", 728481095],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],

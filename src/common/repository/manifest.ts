@@ -80,7 +80,10 @@ export interface StoredShard {
   /** Stored size of the objects that this snapshot has uploaded. */
   readonly addedBytes: number;
   readonly addedObjectsCount: number;
-  /** The previous chain, which has all writes that were acknowledged before `completeMs`. */
+  /**
+   * The previous chain, which has all writes that were acknowledged before `completeMs`. Each
+   * snapshot of a chain repeats it, because the first one can be deleted.
+   */
   readonly replaced?: { readonly chain: string; readonly completeMs: number } | undefined;
   /** Set if the chain has the whole log of the shard, so it also has the moments before the mark. */
   readonly hasWholeLog?: true | undefined;

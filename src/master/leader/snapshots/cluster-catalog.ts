@@ -156,7 +156,9 @@ export class ClusterCatalog {
 
   /** An index keeps its chains for weeks, so a further manifest needs only a reference to it. */
   #share({ name, uuid, version, shards, failures }: IndexShards): ListedIndex {
-    const chains = shards.map(({ number, chain }) => ({ number, chain }));
+    const chains = shards.map(({ number, chain, replaced }) =>
+      replaced === undefined ? { number, chain } : { number, chain, replaced },
+    );
     const index = { name, uuid, version, isComplete: failures.length === 0, shards: chains };
     const text = JSON.stringify(index);
     const shared = this.#sharedIndices.get(text) ?? index;

@@ -4,6 +4,7 @@ import type {
   IndexShards,
   ManifestHead,
   StateLine,
+  StoredShard,
 } from "../../../common/repository/manifest.js";
 import type { RepositorySpec } from "../../../common/model/repository.js";
 import type { IndexMetadata } from "../../../common/model/model.js";
@@ -14,7 +15,7 @@ export interface ListedIndex {
   readonly version: number;
   /** True if the snapshot has all shards of the index. */
   readonly isComplete: boolean;
-  readonly shards: readonly { readonly number: number; readonly chain: string }[];
+  readonly shards: readonly Pick<StoredShard, "number" | "chain" | "replaced">[];
 }
 
 export interface ListedSnapshot extends ManifestHead {

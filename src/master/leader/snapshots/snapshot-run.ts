@@ -22,6 +22,8 @@ interface ShardRun {
   readonly offered: string;
   /** The last chain of the shard, even if it is damaged. The time is from the start of the run. */
   readonly previous: { readonly chain: string; readonly completeMs: number };
+  /** The end of the chain before that one. */
+  readonly earlier: StoredShard["replaced"];
   nodeId: string;
   progressAtMs: number;
   report?: ChainReport__Output;
@@ -60,7 +62,7 @@ export class SnapshotRun {
       index,
       shards: index.shards.map(({ number }) => {
         const key = orderKey(index.uuid, number);
-        const chain = tips.get(index.uuid)?.index.shards[number]?.chain ?? "";
+        const { chain = "", replaced } = tips.get(index.uuid)?.index.shards[number] ?? {};
         const offered = chains.isDamaged(key, chain) ? "" : chain;
         const previous = { chain, completeMs: chains.statusOf(key, chain)?.completeMs ?? 0 };
         const shard = {
@@ -68,6 +70,7 @@ export class SnapshotRun {
           number,
           offered,
           previous,
+          earlier: replaced,
           nodeId: "",
           progressAtMs: this.progressAtMs,
         };
@@ -165,8 +168,9 @@ export class SnapshotRun {
       uuid,
       version,
       shards: shards.flatMap((shard) => {
-        const { stored, key, previous } = shard;
-        if (stored === undefined || !isReplaced(shard)) return stored ?? [];
+        const { stored, key, previous, earlier } = shard;
+        if (stored === undefined) return [];
+        if (!isReplaced(shard)) return { ...stored, ...(earlier && { replaced: earlier }) };
         const { chain, completeMs } = this.#chains.statusOf(key, previous.chain) ?? previous;
         return { ...stored, replaced: { chain, completeMs } };
       }),

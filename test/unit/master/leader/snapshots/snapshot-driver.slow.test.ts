@@ -281,4 +281,23 @@ describe("a policy", () => {
     expect(old?.mayContinue).toBe(false);
     expect(current?.untilMs).toBeGreaterThanOrEqual(nowMs);
   });
+
+  it.each([1, 2])("keeps the end of a replaced chain without %i later snapshots", async (count) => {
+    await setPolicy();
+    const first = await runPolicy();
+    await site.wait(130_000);
+    await setPolicy({ isEnabled: false });
+    damageChains();
+    await site.test(first);
+    const later: ListedSnapshot[] = [];
+    for (let at = 0; at <= count; at += 1) later.push(await site.take(`later-${at}`));
+    const { uuid } = site.cluster.plane.fixture.index("books");
+    const endMs = async (): Promise<number | undefined> =>
+      (await site.run(site.leader.flush("backups", first, [uuid]))).get(uuid)?.untilMs;
+    const beforeMs = await endMs();
+    expect(beforeMs).toBeGreaterThan(first.endedAtMs + 60_000);
+    for (const snapshot of later.slice(0, count)) await site.delete(snapshot);
+    expect(site.listed).toHaveLength(2);
+    expect(await endMs()).toBe(beforeMs);
+  });
 });
