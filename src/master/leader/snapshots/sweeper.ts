@@ -112,8 +112,8 @@ export class Sweeper {
     this.#listingsCount += 1;
     try {
       const chainFolders = await this.#foldersIn(chainsFolder(clusterUuid));
-      const hasRecords = this.#link.spec.id !== undefined;
-      const recordFolders = hasRecords ? await this.#foldersIn(recordsFolder(clusterUuid)) : [];
+      // Restored masters can be older than the ID of the repository and its records.
+      const recordFolders = await this.#foldersIn(recordsFolder(clusterUuid));
       await this.#catalog.refresh();
       const { stored: snapshots = [] } = this.#catalog;
       this.#requireAwaited(snapshots);

@@ -3,6 +3,7 @@ import { beforeEach, expect, it } from "vitest";
 
 import { featureVersionMax } from "../../../../../src/master/state/versions.js";
 import { backups, SnapshotCluster } from "../../../../support/repository/snapshot-cluster.js";
+import { recordsFolder } from "../../../../../src/common/repository/records.js";
 import { unseal } from "../../../../../src/common/repository/sealing.js";
 import { MemoryStore } from "../../../../support/repository/memory-store.js";
 import { pause } from "../../../../../src/common/host/pause.js";
@@ -91,6 +92,17 @@ it("raises the format before the first new object, and continues the chains", as
   expect(format()).toBe('{"format":2}');
   await site.protect();
   expect(site.keys("/chains/")).toEqual(chains);
+});
+
+it("sweeps records while restored masters do not know the ID", async () => {
+  site = await SnapshotCluster.open(23);
+  const snapshot = await site.take("old");
+  const key = `${recordsFolder(site.state.clusterUuid, snapshot.id)}1.random/parts/0.0`;
+  site.store.objects.set(key, Buffer.from("a record from after the backup"));
+  await site.delete(snapshot);
+  await site.until(() => site.keys("/chains/").length === 0);
+  await site.run(site.leader.cleanUp(backups.name));
+  expect([idInState(), site.keys("/records/")]).toEqual([undefined, []]);
 });
 
 it("needs one request to a bucket for each written shard and interval, and two for each node", async () => {
