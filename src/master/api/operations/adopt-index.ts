@@ -315,7 +315,7 @@ function requireRenamable(
   if (old !== undefined) throw cannotRenameError(name, old.nodeId);
 }
 
-/** A node shows its record of the index only after it has opened the copy. */
+/** A node with another engine can report a copy before it has read its record of the index. */
 function requireOpened(name: string, copies: readonly ShardHolding[], state: ClusterState): void {
   for (const { nodeId, phase, indexVersion } of copies) {
     const node = state.nodes.get(nodeId);

@@ -6,6 +6,7 @@ import { commandLine } from "../../../common/base/text.js";
 import {
   chooseCopy,
   type CopyChoice,
+  isIntactAfterFailure,
   mayHaveOwnWrites,
   termAfterGap,
 } from "../../placement/view/copy-choice.js";
@@ -73,7 +74,8 @@ export function planShards(found: FoundCopies, { state, newId, nowMs }: PlanDeps
     if (best === undefined)
       return { nodeId: "", allocationId: newId(), primaryTerm: afterGap(highestTerm, nowMs) };
     docsCount += best.docsCount;
-    const kept = others.filter((copy) => mayHaveOwnWrites(copy, choice));
+    const unused = [...others, ...copies.filter(isIntactAfterFailure)];
+    const kept = unused.filter((copy) => mayHaveOwnWrites(copy, choice));
     if (kept.length > 0) warnings.push(keptWarning(found.name, shard, kept));
     const replicas = others
       .filter((copy) => !kept.includes(copy) && copy.allocationId !== "")
@@ -127,8 +129,9 @@ function missingDoubt(found: FoundCopies, shard: number, [failed]: readonly Shar
 function doubtOf(
   found: FoundCopies,
   best: ShardHolding,
-  { ranked, complete, term }: CopyChoice<ShardHolding>,
+  choice: CopyChoice<ShardHolding>,
 ): Doubt | undefined {
+  const { ranked, complete, term } = choice;
   const { shard } = best;
   const result = `which uses the copy on ${best.nodeId}`;
   const peers = possibleSuccessors(found, best).filter((nodeId) => !found.hasReported(nodeId));
@@ -145,9 +148,17 @@ function doubtOf(
   }
   // A Go node has no terms, and no other node can have a copy of its shard.
   if (complete !== undefined || (term === 0 && ranked.length === 1)) return undefined;
+  const remedy = "start the node of its last primary";
+  const failed = found.copies.find(
+    (copy) => isIntactAfterFailure(copy) && mayHaveOwnWrites(copy, choice),
+  );
+  if (failed !== undefined) {
+    const problem = `may have later documents on node [${failed.nodeId}], where its recovery has failed`;
+    return { shard, nodeId: failed.nodeId, problem, remedy, result };
+  }
   const nodes = listed(ranked.map((copy) => copy.nodeId));
   const problem = `is on ${nodes}, but it is unknown if ${ranked.length === 1 ? "that" : "one"} copy has all documents`;
-  return { shard, problem, remedy: "start the node of its last primary", result };
+  return { shard, problem, remedy, result };
 }
 
 /**

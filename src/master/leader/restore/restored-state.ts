@@ -32,6 +32,7 @@ import {
   type CopyChoice,
   isFromBeforeRestore,
   mayHaveOwnWrites,
+  rankForForcing,
   termAfterGap,
 } from "../../placement/view/copy-choice.js";
 import { addToList } from "../../placement/view/intent-index.js";
@@ -244,7 +245,7 @@ function correctedShard(
   if (!shard.everStarted && held.length === 0 && isComplete)
     return { ...shard, version, primaryTerm };
   // If no copy knows a higher term, the shard waits for the primary that the state names.
-  const awaitedCopy = term > shard.primaryTerm ? undefined : awaitedCopyOf(shard, choice);
+  const awaitedCopy = term > shard.primaryTerm ? undefined : awaitedCopyOf(shard, held, term);
   const chosen = newest ?? awaitedCopy ?? { nodeId: "", allocationId: lostAllocation };
   const detail = newest === undefined && awaitedCopy === undefined ? undecidedText(term, held) : "";
   const lost = { state: "UNASSIGNED", sinceMs: nowMs, failedAttempts: 0 } as const;
@@ -298,9 +299,11 @@ function correctedShard(
 /** Returns the in-sync copy of the state, unless it lacks a write of the newest term. */
 function awaitedCopyOf(
   shard: ShardRecord,
-  { ranked, term }: CopyChoice<NodeCopy>,
+  held: readonly NodeCopy[],
+  term: number,
 ): Pick<UnassignedCopy, "nodeId" | "allocationId"> | undefined {
   const copy = lastInSyncCopy(shard);
+  const ranked = rankForForcing(held);
   const [best] = ranked;
   const reported = ranked.find(({ allocationId }) => allocationId === copy?.allocationId);
   if (best?.logTerm !== term || reported?.logPosition === undefined) return copy;

@@ -38,7 +38,7 @@ export function chooseCopy<Copy extends HeldCopy>(
   const [primary, rival] = usable.filter(
     (copy) => copy.isPrimary && copy.primaryTerm === term && copy.phase !== "initializing",
   );
-  const isReset = primary !== undefined && lacksOwnWrite(primary, usable);
+  const isReset = primary !== undefined && lacksOwnWrite(primary, copies);
   if (primary === undefined || rival !== undefined || isReset) {
     return { ranked: usable, term, complete: undefined };
   }
@@ -49,15 +49,15 @@ export function chooseCopy<Copy extends HeldCopy>(
   };
 }
 
-/**
- * Ranks the copies for a forced primary, the best first. A copy whose recovery has failed counts if
- * it still reports the end of its log, because its documents then fit that log.
- */
+/** True if only its recovery has failed. It reports the end of its log, so its documents fit it. */
+export function isIntactAfterFailure({ failure, phase, logTerm }: NodeReportedCopy): boolean {
+  return failure !== "" && phase === "initializing" && logTerm !== undefined;
+}
+
+/** Ranks the copies that an operator can force as the primary, the best first. */
 export function rankForForcing<Copy extends HeldCopy>(copies: readonly Copy[]): readonly Copy[] {
-  const isIntact = ({ phase, logTerm }: Copy): boolean =>
-    phase === "initializing" && logTerm !== undefined;
-  return chooseCopy(copies.map((copy) => (isIntact(copy) ? { ...copy, failure: "" } : copy)))
-    .ranked;
+  const repaired = copies.map((one) => (isIntactAfterFailure(one) ? { ...one, failure: "" } : one));
+  return chooseCopy(repaired).ranked;
 }
 
 /**
