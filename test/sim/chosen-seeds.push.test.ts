@@ -75,6 +75,7 @@ describe("the simulator", () => {
     ["the only record of a leader is from a clock that was ahead", "snapshots", 431093163],
     ["the snapshot that began a new chain is deleted", "snapshots", 87],
     ["masters are restored from before the first record", "snapshots", 163720584],
+    ["a restored index has its first upload on a clock that is ahead", "snapshots", 163721015],
     ["a write meets a new primary, a rollover and a block", "lifecycle", 728481019],
     ["a guessed field changes an index just before its rollover", "lifecycle", 728481095],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],

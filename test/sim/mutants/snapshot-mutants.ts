@@ -205,6 +205,14 @@ const ofChains: readonly Bug[] = [
     replace: "Infinity)",
     foundBy: "moment",
   },
+  {
+    name: "mark-in-the-future-covers-gap",
+    file: "master/leader/snapshots/coverage.ts",
+    find: "shard.timeMs > endedAtMs + limits.clockStepMsMin",
+    replace: "false",
+    foundBy: "moment",
+    needs: "trimmedLog",
+  },
 ];
 
 const ofRecords: readonly Bug[] = [

@@ -169,14 +169,20 @@ async function forcedPrimary(stage: Stage): Promise<void> {
   });
 }
 
-/** The log expires while the repository is full. A moment must then be complete, or be rejected. */
+/**
+ * The log expires while the repository is full. A moment must then be complete, or be rejected,
+ * even if the clock was ahead at the last upload.
+ */
 async function trimmedLog(stage: Stage): Promise<void> {
   const { home, store, random } = stage;
   await putPolicy(stage);
+  const primary = primaryNode(stage);
+  if (chance(random, 0.5)) primary.clockLeadMs = 20 * minuteMs;
   await home.call("CreateSnapshot", { policy: policyName });
   await untilIdle(home);
   const rule: Rule = ({ action }) => (action === "write" ? { kind: "lost request" } : undefined);
   store.rules.add(rule);
+  primary.clockLeadMs = 0;
   const moments = [];
   for (let count = 0; count < 4; count += 1) {
     await write(stage);

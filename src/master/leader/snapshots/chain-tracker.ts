@@ -63,8 +63,9 @@ export class ChainTracker {
     const message = `node [${nodeId}]: ${report.problem.slice(0, limits.reasonLengthMax)}`;
     const sinceMs = known?.problem?.sinceMs ?? this.#context.wallMs();
     // A time from a clock that was ahead must not hide the later reports.
-    const isAhead = (known?.completeMs ?? 0) > this.#context.wallMs();
-    const knownMs = isAhead && report.complete_ms > 0 ? 0 : (known?.completeMs ?? 0);
+    const aheadMs = (known?.completeMs ?? 0) - this.#context.wallMs();
+    const isAhead = aheadMs > (report.complete_ms > 0 ? 0 : limits.clockStepMsMin);
+    const knownMs = isAhead ? 0 : (known?.completeMs ?? 0);
     this.#statuses.set(key, {
       nodeId,
       indexUuid: report.index_uuid,

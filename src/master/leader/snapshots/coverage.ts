@@ -6,6 +6,7 @@
 import { readShards, type StoredShard } from "../../../common/repository/manifest.js";
 import type { ChainTracker } from "./chain-tracker.js";
 import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";
+import { limits } from "./limits.js";
 import { orderKey } from "./orders.js";
 import type { RepositoryManager } from "./repository-manager.js";
 import { compareSnapshots, type IndexTip, restorableIndices } from "./stored-snapshots.js";
@@ -75,10 +76,17 @@ async function coverShard(
   return {
     fromMs: first?.timeMs ?? 0,
     earliestMs: first === undefined || first.hasWholeLog ? 0 : first.timeMs,
-    untilMs: Math.max(last?.timeMs ?? 0, replacedMs, live.completeMs),
+    untilMs: Math.max(markMsOf(last, history[lastAt]), replacedMs, live.completeMs),
     mayContinue: next === undefined && !live.isKnown,
     isFlushed: live.isFlushed,
   };
+}
+
+/** A mark that is later than the end of its snapshot may be from a clock that was ahead. */
+function markMsOf(shard: StoredShard | undefined, tip: IndexTip | undefined): number {
+  if (shard === undefined || tip === undefined) return 0;
+  const { startedAtMs, endedAtMs } = tip.snapshot;
+  return shard.timeMs > endedAtMs + limits.clockStepMsMin ? startedAtMs : shard.timeMs;
 }
 
 function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {

@@ -21,14 +21,13 @@ import {
   runTag,
 } from "./chain-format.js";
 import { ChainListing } from "./chain-listing.js";
+import { clockStepMsMin } from "./limits.js";
 import { Retries, type UploadContext, type Uploaded } from "./upload-context.js";
 import { ClockCorrections } from "./clock-corrections.js";
 
 export class ChainWriter implements LogReader {
   readonly name: string;
   readonly folder: string;
-  /** The chain has each write that was acknowledged before this time. 0 means unknown. */
-  completeMs = 0;
   logObjectsCount = 0;
   flushedId = "";
   /** True while it waits for the uploads of other shards. */
@@ -47,6 +46,8 @@ export class ChainWriter implements LogReader {
   #isFollowing = false;
   /** The size of the log, and the monotonic time, at the last complete upload. */
   #caughtUp = { bytes: 0, atMs: -Infinity };
+  /** The wall clock and the monotonic clock at the time up to which the chain is complete. */
+  #complete = { timeMs: 0, atMs: 0 };
 
   /** @param start Only for a new chain. */
   constructor(context: UploadContext, name: string, start?: Mark) {
@@ -58,6 +59,17 @@ export class ChainWriter implements LogReader {
     this.#end = start && { ...pointOf(start), term: 0 };
     this.#caughtUp.bytes = start?.bytes ?? 0;
     context.source.hold(this, this.#signal);
+  }
+
+  /**
+   * The chain has each write that was acknowledged before this time. 0 means unknown. The time
+   * follows a clock that is set back, or it would cover the writes after the last upload.
+   */
+  get completeMs(): number {
+    const { clock } = this.#context;
+    const { timeMs, atMs } = this.#complete;
+    const correctedMs = Math.floor(clock.wallMs() - (clock.monotonicMs() - atMs));
+    return timeMs - correctedMs >= clockStepMsMin ? correctedMs : timeMs;
   }
 
   /** True if the chain is damaged, or the log of this primary does not continue it. */
@@ -129,7 +141,7 @@ export class ChainWriter implements LogReader {
       if (this.#isBroken || end?.position !== mark.position) return undefined;
       this.#corrections.noteTime(end, mark.timeMs);
       if (this.#corrections.isDue) await this.#inSlot(() => this.#storeCorrections());
-      this.completeMs = mark.timeMs;
+      this.#complete = { timeMs: mark.timeMs, atMs };
       this.#caughtUp = { bytes: mark.bytes, atMs };
       return mark;
     });
@@ -179,7 +191,7 @@ export class ChainWriter implements LogReader {
       end.position >= history.floor.position &&
       end.position <= history.end.position &&
       end.run === runTag(runAt(history, end.position)?.id ?? "");
-    if (!isInLog && last !== undefined) this.completeMs ||= await this.#completeMsOf(last);
+    if (!isInLog && last !== undefined && this.completeMs === 0) await this.#noteCompleteAt(last);
     if (isInLog && this.#end === undefined) await this.#noteTimeOf(end);
     this.#isBroken = !isInLog;
     this.#end = end;
@@ -193,10 +205,14 @@ export class ChainWriter implements LogReader {
     if (entry !== undefined) this.#corrections.noteTime(end, decodeHead(entry).time_ms);
   }
 
-  /** The next entry can have the same time as the last one of the object. */
-  async #completeMsOf(object: LogObject): Promise<number> {
+  /** The next entry can have the same time as the last one. A time in the future proves nothing. */
+  async #noteCompleteAt(object: LogObject): Promise<void> {
+    const { clock } = this.#context;
     const last = decodeItems(await this.#read(logName(object))).at(-1);
-    return last === undefined ? 0 : decodeHead(last).time_ms - 1;
+    if (last === undefined) return;
+    const timeMs = decodeHead(last).time_ms - 1;
+    const ageMs = clock.wallMs() - timeMs;
+    if (ageMs > -clockStepMsMin) this.#complete = { timeMs, atMs: clock.monotonicMs() - ageMs };
   }
 
   /** Uploads nothing if the log was trimmed meanwhile. */

@@ -163,7 +163,8 @@ export class RestoreSources {
     const end = this.#plan.endOf(snapshot);
     const wasBehind = markMs > 0 && Math.max(markMs, snapshot.endedAtMs) < end.fromMs - clockSkewMs;
     if (wasBehind) return end.toMs === Infinity ? end.fromMs : end.toMs;
-    return markMs > end.toMs + clockSkewMs ? end.toMs : markMs;
+    if (markMs <= end.toMs + clockSkewMs) return markMs;
+    return snapshot.endedAtMs < end.fromMs ? end.toMs : Math.min(snapshot.endedAtMs, end.toMs);
   }
 
   async #read(snapshot: ListedSnapshot, uuids: ReadonlySet<string>): Promise<IndexSource[]> {

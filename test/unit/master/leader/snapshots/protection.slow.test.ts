@@ -101,3 +101,27 @@ it.each([false, true])(
     expect((await coverageOf(snapshot))?.untilMs).toBeGreaterThanOrEqual(nowMs);
   },
 );
+
+it.each(["an upload", "a restart", "a snapshot"])(
+  "rejects a moment in a gap after the nodes' clocks were ahead, and %s",
+  async (next) => {
+    for (const node of site.nodes)
+      node.snapshots &&= { ...node.snapshots, snapshotTuning: { unsentBytesMax: 100 } };
+    await site.restartNodes();
+    await site.protect();
+    site.setNodeClocks(3_600_000);
+    await site.write("future");
+    await site.wait(70_000);
+    if (next === "a snapshot") await site.protect();
+    site.fails = ({ key }) => key.includes("/chains/");
+    site.setNodeClocks(0);
+    if (next === "a restart") await site.restartNodes();
+    for (let at = 0; at < 20; at += 1) await site.write(`in-gap-${at}`);
+    const moment = await site.moment();
+    await site.wait(400_000);
+    expect(site.leader.health().policies[0]?.restorableAtMs).toBeLessThan(moment);
+    site.fails = () => false;
+    await site.wait(120_000);
+    await expect(site.restore(moment, ["books"])).rejects.toThrow("is complete only until");
+  },
+);

@@ -280,6 +280,23 @@ it("restores a real moment within a jump of the nodes' clocks", async () => {
   expect((await site.restore(moment)).counts).toEqual({ books: 2 });
 });
 
+it("restores an index from the end of its first upload on a clock that was ahead", async () => {
+  const snapshot = await site.protect();
+  site.setNodeClocks(dayMs);
+  site.fails = ({ key }) => key.includes("/records/");
+  const renaming = { rename_pattern: "books", rename_replacement: "copy" };
+  const source = { repository: backups.name, snapshot: snapshot.id, indices: ["books"] };
+  await site.call("RestoreSnapshot", { ...source, ...renaming });
+  await site.until(() => site.anchors.length > 0);
+  const moment = await site.moment();
+  await site.wait(3000);
+  site.setNodeClocks(0);
+  await addField("books", "later");
+  site.fails = () => false;
+  await site.wait(70_000);
+  expect(await site.restore(moment, ["copy"])).toEqual({ counts: { copy: 1 }, warnings: [] });
+});
+
 it("warns if the clock of a leader was wrong for its whole term", async () => {
   await site.protect();
   site.setNodeClocks(-dayMs);
