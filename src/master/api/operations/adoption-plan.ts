@@ -74,6 +74,8 @@ export function planShards(found: FoundCopies, { state, newId, nowMs }: PlanDeps
     if (best === undefined)
       return { nodeId: "", allocationId: newId(), primaryTerm: afterGap(highestTerm, nowMs) };
     docsCount += best.docsCount;
+    if (best.phase === "initializing" && !best.isPrimary)
+      warnings.push(recoveringWarning(found.name, best));
     const unused = [...others, ...copies.filter(isIntactAfterFailure)];
     const kept = unused.filter((copy) => mayHaveOwnWrites(copy, choice));
     if (kept.length > 0) warnings.push(keptWarning(found.name, shard, kept));
@@ -169,6 +171,13 @@ function possibleSuccessors({ copies, peersOf }: FoundCopies, best: ShardHolding
   const peers = peersOf(best);
   const outdated = copies.filter((copy) => copy !== best && !peers.includes(copy.nodeId));
   return [...peers, ...outdated.flatMap(peersOf)];
+}
+
+function recoveringWarning(name: string, { shard, nodeId }: ShardHolding): string {
+  return (
+    `${shardText(name, shard)} has an unfinished recovery on ${nodeId}; ` +
+    `if it stays red, run \`quidditch-admin ${commandLine`shard explain ${name} ${shard}`}\``
+  );
 }
 
 function keptWarning(name: string, shard: number, kept: readonly ShardHolding[]): string {

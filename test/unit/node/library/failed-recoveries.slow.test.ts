@@ -13,7 +13,7 @@ function admin(shard: ScriptedShard, line: string): ReturnType<typeof runSimulat
 }
 
 /** The node has four documents. It returns, and its primary stops before it has sent the fifth. */
-async function failRecovery(shard: ScriptedShard, node: LibraryNode): Promise<void> {
+async function interruptRecovery(shard: ScriptedShard, node: LibraryNode): Promise<void> {
   const { primary } = shard;
   await shard.fill(1, 4);
   node.crash("process");
@@ -21,13 +21,21 @@ async function failRecovery(shard: ScriptedShard, node: LibraryNode): Promise<vo
   shard.start(node);
   await shard.until(() => node.copies[0]?.recovery !== undefined);
   primary.crash("process");
+}
+
+async function failRecovery(shard: ScriptedShard, node: LibraryNode): Promise<void> {
+  await interruptRecovery(shard, node);
   await shard.cluster.clock.advance(settleMs);
 }
 
-async function restore(shard: ScriptedShard, backup: ClusterState): Promise<void> {
+async function restore(
+  shard: ScriptedShard,
+  backup: ClusterState,
+  waitMs = settleMs,
+): Promise<void> {
   const lostNodeIds = shard.nodes.map(({ nodeId }) => nodeId);
   await shard.resultOf(shard.cluster.restore(backup, undefined, { lostNodeIds }));
-  await shard.cluster.clock.advance(settleMs);
+  await shard.cluster.clock.advance(waitMs);
 }
 
 function withoutIndex(state: ClusterState): ClusterState {
@@ -71,4 +79,20 @@ it.each(["books", "--all"])("'index adopt %s' names the newer copy", async (oper
   await shard.cluster.clock.advance(settleMs);
   expect(output).toContain(`keeps 1 unused copy on ${newer.nodeId}`);
   expect(newer.copies[0]?.documentsCount).toBe(4);
+});
+
+it("leads to a started primary after the adoption of a copy that still recovers", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { replica, cluster } = shard;
+  await shard.fill(0, 1);
+  await interruptRecovery(shard, replica);
+  await restore(shard, withoutIndex(cluster.plane.fixture.state), 3000);
+  const adopted = await admin(shard, "index adopt books --accept-data-loss");
+  expect(adopted.output).toContain("quidditch-admin shard explain books 0");
+  await cluster.clock.advance(settleMs);
+  const { output } = await admin(shard, "shard explain books 0");
+  await admin(shard, /shard allocate-stale-primary .*/.exec(output)?.[0] ?? "");
+  await cluster.clock.advance(settleMs);
+  expect(cluster.shard("books").copies[0]).toMatchObject({ role: "primary", state: "STARTED" });
+  expect(replica.copies[0]?.documentsCount).toBe(4);
 });
