@@ -208,8 +208,8 @@ const ofChains: readonly Bug[] = [
   {
     name: "mark-in-the-future-covers-gap",
     file: "master/leader/snapshots/coverage.ts",
-    find: "shard.timeMs > endedAtMs + limits.clockStepMsMin",
-    replace: "false",
+    find: "ms <= endMs + limits.clockStepMsMin",
+    replace: "true",
     foundBy: "moment",
     needs: "trimmedLog",
   },

@@ -29,7 +29,7 @@ export async function flushAndCover(
   manager: RepositoryManager,
   snapshot: ListedSnapshot,
   indexUuids: readonly string[],
-  hasPolicy: boolean,
+  { hasPolicy, nowMs }: { readonly hasPolicy: boolean; readonly nowMs: number },
 ): Promise<ReadonlyMap<string, Coverage>> {
   const uuids = new Set(indexUuids);
   const indices = restorableIndices(snapshot).filter(({ uuid }) => uuids.has(uuid));
@@ -52,7 +52,7 @@ export async function flushAndCover(
     const parts: ShardCoverage[] = [];
     for (const shard of shards) {
       const report = live.get(orderKey(uuid, shard.number));
-      parts.push(await coverShard(shard, histories.get(uuid) ?? [], read, report));
+      parts.push(await coverShard(shard, histories.get(uuid) ?? [], { read, nowMs }, report));
     }
     coverages.set(uuid, intersection(parts, mayBeFollowed));
   }
@@ -63,7 +63,7 @@ export async function flushAndCover(
 async function coverShard(
   { number, chain }: ListedIndex["shards"][number],
   history: readonly IndexTip[],
-  read: ShardReader,
+  { read, nowMs }: { readonly read: ShardReader; readonly nowMs: number },
   live: LiveChain = { completeMs: 0, isKnown: false, isFlushed: false },
 ): Promise<ShardCoverage> {
   const lastAt = history.findLastIndex(({ index }) => index.shards[number]?.chain === chain);
@@ -76,17 +76,25 @@ async function coverShard(
   return {
     fromMs: first?.timeMs ?? 0,
     earliestMs: first === undefined || first.hasWholeLog ? 0 : first.timeMs,
-    untilMs: Math.max(markMsOf(last, history[lastAt]), replacedMs, live.completeMs),
+    untilMs: Math.max(markMsOf(last, history.slice(lastAt), nowMs), replacedMs, live.completeMs),
     mayContinue: next === undefined && !live.isKnown,
     isFlushed: live.isFlushed,
   };
 }
 
-/** A mark that is later than the end of its snapshot may be from a clock that was ahead. */
-function markMsOf(shard: StoredShard | undefined, tip: IndexTip | undefined): number {
-  if (shard === undefined || tip === undefined) return 0;
-  const { startedAtMs, endedAtMs } = tip.snapshot;
-  return shard.timeMs > endedAtMs + limits.clockStepMsMin ? startedAtMs : shard.timeMs;
+/**
+ * `tips` begin with the snapshot of the mark. A time after the end of one of them, or after the
+ * present, may be from a clock that was ahead.
+ */
+function markMsOf(
+  shard: StoredShard | undefined,
+  tips: readonly IndexTip[],
+  nowMs: number,
+): number {
+  if (shard === undefined) return 0;
+  const endMs = tips.reduce((ms, { snapshot }) => Math.min(ms, snapshot.endedAtMs), nowMs);
+  const isPlausible = (ms: number): boolean => ms <= endMs + limits.clockStepMsMin;
+  return [shard.timeMs, tips[0]?.snapshot.startedAtMs ?? 0].find(isPlausible) ?? 0;
 }
 
 function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {

@@ -152,7 +152,8 @@ export class SnapshotDriver implements LeaderSnapshots {
       ({ policy }) => policy.isEnabled && policy.repository === repository,
     );
     try {
-      return await flushAndCover(manager, snapshot, indexUuids, hasPolicy);
+      const nowMs = this.#context.wallMs();
+      return await flushAndCover(manager, snapshot, indexUuids, { hasPolicy, nowMs });
     } catch (thrown) {
       throw converted(manager.link, thrown);
     }

@@ -172,10 +172,7 @@ export class SnapshotRun {
         if (stored === undefined) return [];
         if (!isReplaced(shard)) return { ...stored, ...(earlier && { replaced: earlier }) };
         const { chain, completeMs } = this.#chains.statusOf(key, previous.chain) ?? previous;
-        // A node of release 0.7 keeps reporting a time from a clock that was ahead.
-        const nowMs = Math.max(stored.timeMs, this.#context.wallMs());
-        const isAhead = completeMs > nowMs + limits.clockStepMsMin;
-        return { ...stored, replaced: { chain, completeMs: isAhead ? 0 : completeMs } };
+        return { ...stored, replaced: { chain, completeMs } };
       }),
       failures: shards
         .filter(({ stored }) => stored === undefined)

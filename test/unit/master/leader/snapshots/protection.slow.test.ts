@@ -102,26 +102,53 @@ it.each([false, true])(
   },
 );
 
-it.each(["an upload", "a restart", "a snapshot"])(
-  "rejects a moment in a gap after the nodes' clocks were ahead, and %s",
-  async (next) => {
-    for (const node of site.nodes)
-      node.snapshots &&= { ...node.snapshots, snapshotTuning: { unsentBytesMax: 100 } };
-    await site.restartNodes();
-    await site.protect();
-    site.setNodeClocks(3_600_000);
-    await site.write("future");
-    await site.wait(70_000);
-    if (next === "a snapshot") await site.protect();
-    site.fails = ({ key }) => key.includes("/chains/");
-    site.setNodeClocks(0);
-    if (next === "a restart") await site.restartNodes();
-    for (let at = 0; at < 20; at += 1) await site.write(`in-gap-${at}`);
-    const moment = await site.moment();
-    await site.wait(400_000);
-    expect(site.leader.health().policies[0]?.restorableAtMs).toBeLessThan(moment);
-    site.fails = () => false;
-    await site.wait(120_000);
-    await expect(site.restore(moment, ["books"])).rejects.toThrow("is complete only until");
-  },
-);
+it.each([
+  ["the nodes' clocks", "an upload"],
+  ["the nodes' clocks", "a restart"],
+  ["the nodes' clocks", "a snapshot"],
+  ["all clocks", "an upload"],
+  ["all clocks", "a snapshot"],
+])("rejects a moment in a gap after %s were ahead, and %s", async (which, next) => {
+  const setClocks = (leadMs: number): void => {
+    if (which === "all clocks") site.cluster.clock.wallOffsetMs = leadMs;
+    else site.setNodeClocks(leadMs);
+  };
+  for (const node of site.nodes)
+    node.snapshots &&= { ...node.snapshots, snapshotTuning: { unsentBytesMax: 100 } };
+  await site.restartNodes();
+  await site.protect();
+  setClocks(3_600_000);
+  await site.write("future");
+  await site.wait(70_000);
+  if (next === "a snapshot") await site.protect();
+  site.fails = ({ key }) => key.includes("/chains/");
+  setClocks(0);
+  if (next === "a restart") await site.restartNodes();
+  for (let at = 0; at < 20; at += 1) await site.write(`in-gap-${at}`);
+  const moment = await site.moment();
+  await site.wait(400_000);
+  expect(site.leader.health().policies[0]?.restorableAtMs).toBeLessThan(moment);
+  site.fails = () => false;
+  await site.wait(120_000);
+  await expect(site.restore(moment, ["books"])).rejects.toThrow("is complete only until");
+});
+
+it.each([-3000, 1500, 3000])("keeps a replaced chain with a constant skew of %i ms", async (ms) => {
+  site.setNodeClocks(ms);
+  const first = await site.protect();
+  for (let count = 0; count < 5; count += 1) await site.write("same");
+  await site.wait(20_000);
+  const moment = await site.moment();
+  const slow = site.nodes.find((node) => node.copies[0]?.documentsCount === 0);
+  await site.createIndex("films");
+  await site.wait(70_000);
+  for (let count = 0; count < 8; count += 1) await site.write(`film-${count}`, "films");
+  const { uuid } = site.cluster.plane.fixture.index("films");
+  const untilMs = site.cluster.clock.wallMs() + 5000;
+  site.fails = ({ nodeId, key }) =>
+    nodeId === slow?.nodeId && key.includes(uuid) && site.cluster.clock.wallMs() < untilMs;
+  const second = await site.protect();
+  expect(second.endedAtMs).toBeGreaterThanOrEqual(untilMs);
+  expect(second.indices[0]?.shards).not.toEqual(first.indices[0]?.shards);
+  expect(await site.restore(moment, ["books"])).toEqual({ counts: { books: 1 }, warnings: [] });
+});
