@@ -46,7 +46,7 @@ export class FakeSnapshots {
         fromMs,
         earliestMs: fromMs,
         untilMs: Infinity,
-        mayContinue: false,
+        possibleUntilMs: this.coverage.untilMs ?? Infinity,
         ...this.coverage,
       };
       return Promise.resolve(new Map(uuids.map((uuid) => [uuid, coverage])));

@@ -22,7 +22,10 @@ interface LiveChain {
   readonly isFlushed: boolean;
 }
 
-type ShardCoverage = Coverage & Pick<LiveChain, "isFlushed">;
+interface ShardCoverage extends Omit<Coverage, "possibleUntilMs">, Pick<LiveChain, "isFlushed"> {
+  /** True if neither a later chain nor a primary shows where the chain ends. */
+  readonly mayContinue: boolean;
+}
 
 /** `hasPolicy` is true if an enabled policy uses the repository now. */
 export async function flushAndCover(
@@ -98,13 +101,14 @@ function markMsOf(
 }
 
 function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {
+  const untilMs = Math.min(...shards.map((one) => one.untilMs));
   const behind = shards.filter(({ isFlushed }) => !isFlushed);
+  const ends = behind.filter(({ mayContinue }) => !mayContinue).map((one) => one.untilMs);
   return {
     fromMs: Math.max(...shards.map(({ fromMs }) => fromMs)),
     earliestMs: Math.max(...shards.map(({ earliestMs }) => earliestMs)),
-    untilMs: Math.min(...shards.map(({ untilMs }) => untilMs)),
-    mayContinue:
-      mayBeFollowed && behind.length > 0 && behind.every(({ mayContinue }) => mayContinue),
+    untilMs,
+    possibleUntilMs: mayBeFollowed && ends.length < behind.length ? Math.min(...ends) : untilMs,
   };
 }
 

@@ -75,8 +75,8 @@ export interface Coverage {
   readonly earliestMs: number;
   /** The chains have each write that was acknowledged before this time. */
   readonly untilMs: number;
-  /** True if a policy may have continued the chains, and no primary can say for how long. */
-  readonly mayContinue: boolean;
+  /** After `untilMs` if a policy may have continued a chain, and no primary can say for how long. */
+  readonly possibleUntilMs: number;
 }
 
 export interface RestoreTestStatus {

@@ -314,7 +314,7 @@ describe("a restore", () => {
 
   it("warns if the name may have meant another index at the moment", async () => {
     fake.add("one", [storedIndex("books")]);
-    fake.coverage = { untilMs: 15_000, mayContinue: true };
+    fake.coverage = { untilMs: 15_000, possibleUntilMs: Infinity };
     setup.commit(indexCreate("books"));
     const { warnings } = await harness.ok("RestoreSnapshot", { ...beside, point_in_time: "20000" });
     expect(warnings.join()).toContain("an earlier index [books]");

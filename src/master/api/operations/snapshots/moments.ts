@@ -37,13 +37,13 @@ export function momentOf(given: string, nowMs: number): Moment | undefined {
  */
 export function coverageWarnings(
   index: string,
-  { untilMs, mayContinue }: Coverage,
+  { untilMs, possibleUntilMs }: Coverage,
   moment: Moment,
   requestedAtMs: number,
 ): string[] {
   if (untilMs >= (moment === "latest" ? requestedAtMs - clockSkewMs : moment)) return [];
   const until = timeText(untilMs);
-  if (mayContinue) {
+  if (possibleUntilMs >= (moment === "latest" ? Infinity : moment)) {
     return [`[${index}] gets all writes until ${until}, and the later ones that were uploaded`];
   }
   const text = `the log of [${index}] after this snapshot is complete only until ${until}`;

@@ -30,7 +30,26 @@ it("a new leader offers later moments of an index that has lost one of its shard
   await site.wait(60_000);
   site.changeLeader();
   await site.wait(15_000);
-  expect((await coverageOf(snapshot))?.mayContinue).toBe(true);
+  expect((await coverageOf(snapshot))?.possibleUntilMs).toBe(Infinity);
+});
+
+it("offers a moment if one shard has a new chain, and the other one is lost", async () => {
+  const first = await site.protect();
+  for (let count = 0; count < 5; count += 1) await site.write("same");
+  const written = site.nodes.find((node) => node.copies[0]?.documentsCount === 1);
+  const other = site.nodes.find((node) => node !== written);
+  const untilMs = site.cluster.clock.wallMs() + 10_000;
+  site.fails = ({ nodeId }) => nodeId === written?.nodeId && site.cluster.clock.wallMs() < untilMs;
+  const second = await site.protect();
+  expect(second.indices[0]?.shards).not.toEqual(first.indices[0]?.shards);
+  other?.crash("power");
+  await site.wait(60_000);
+  site.changeLeader();
+  await site.wait(15_000);
+  const coverage = await coverageOf(first);
+  expect(coverage?.untilMs).toBeLessThan(untilMs);
+  expect(coverage?.possibleUntilMs).toBeGreaterThanOrEqual(untilMs);
+  expect(coverage?.possibleUntilMs).toBeLessThanOrEqual(second.endedAtMs);
 });
 
 it("the deletion of a manual snapshot removes no moments of the policy", async () => {

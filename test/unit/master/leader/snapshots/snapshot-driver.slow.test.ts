@@ -278,7 +278,7 @@ describe("a policy", () => {
     const old = (await site.run(site.leader.flush("backups", first, [uuid]))).get(uuid);
     const current = (await site.run(site.leader.flush("backups", second, [uuid]))).get(uuid);
     expect(old?.untilMs).toBeLessThan(second.endedAtMs);
-    expect(old?.mayContinue).toBe(false);
+    expect(old?.possibleUntilMs).toBe(old?.untilMs);
     expect(current?.untilMs).toBeGreaterThanOrEqual(nowMs);
   });
 
