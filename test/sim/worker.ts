@@ -12,7 +12,12 @@ import { allMutants } from "./mutants/all-mutants.js";
 /** Runs `from`, `from + jobs`, … up to the end of the batch. */
 export async function runWorker(options: SimArguments): Promise<number> {
   const { twiceEvery, untilFound, core } = options;
+  let current = options.from;
+  process.on("exit", (code) => {
+    if (code !== 0) process.stderr.write(`seed ${String(current)} has ended its worker\n`);
+  });
   for (const seed of untilFound ? seedsForMutant(options) : seedsOfJob(options)) {
+    current = seed;
     const isTwice = !untilFound && seed % twiceEvery === 0;
     const how = { dropped: new Set<number>(), isTwice, mode: modes[options.mode] };
     const report = core ? runCoreSeed(seed) : await runSeed(seed, how);

@@ -1,5 +1,6 @@
 /** The cluster of a run in the mode `documents`, and what the run has seen. */
 import { assertDefined } from "../../../src/common/base/assert.js";
+import { MasterError } from "../../../src/common/base/errors.js";
 import type { Request, Response } from "../../../src/node/library/replication/messages.js";
 import type { Command } from "../../../src/master/state/commands.js";
 import type { IndexRecord } from "../../../src/common/model/model.js";
@@ -70,7 +71,12 @@ export class Scene extends ControllerRun<DocumentsConfig> {
   /** Returns false if there is no leader, or the command is rejected. */
   async propose(command: Command): Promise<boolean> {
     const options = { deadlineMs: undefined, origin: "test" };
-    const answer = await this.cluster.plane.propose(command, options).catch(() => undefined);
-    return answer?.result.ok === true;
+    try {
+      return (await this.cluster.plane.propose(command, options)).result.ok;
+    } catch (error) {
+      // The plane also throws if the command breaks an invariant of the state.
+      if (!(error instanceof MasterError)) this.findings.add("invariant", String(error));
+      return false;
+    }
   }
 }
