@@ -77,6 +77,11 @@ describe("the simulator", () => {
     ["masters are restored from before the first record", "snapshots", 163720584],
     ["a restored index has its first upload on a clock that is ahead", "snapshots", 163721015],
     ["a moment lies between the marks of a kept and of a new chain", "snapshots", 819633227],
+    [
+      "a shard with a missing primary and a lost replica gets fewer replicas",
+      "documents",
+      113285772,
+    ],
     ["a write meets a new primary, a rollover and a block", "lifecycle", 728481019],
     ["a guessed field changes an index just before its rollover", "lifecycle", 728481095],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],

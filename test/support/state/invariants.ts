@@ -457,7 +457,10 @@ function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord)
   return [...problems, ...unless(seq <= lastEvictedSeq || seq === 0, where, "have a gap")];
 }
 
-/** Each assignment, removal and promotion of a copy must add a move record. */
+/**
+ * Each assignment, removal and promotion of a copy must add a move record. An unassigned copy that
+ * gets the role of an unassigned primary is not promoted yet: it gets its term when it starts.
+ */
 function checkHasMoveRecord(where: string, before: ShardRecord, after: ShardRecord): string[] {
   const placementOf = (shard: ShardRecord): string =>
     shard.copies
@@ -466,7 +469,10 @@ function checkHasMoveRecord(where: string, before: ShardRecord, after: ShardReco
       .sort(compareStrings)
       .join();
   const isSamePlacement = placementOf(before) === placementOf(after);
-  const isSamePrimary = primaryOf(before)?.slot === primaryOf(after)?.slot;
+  const isWaiting = [before, after].every((one) => primaryOf(one)?.state === "UNASSIGNED");
+  const isSamePrimary =
+    primaryOf(before)?.slot === primaryOf(after)?.slot ||
+    (isWaiting && before.primaryTerm === after.primaryTerm);
   const isRecorded = after.lastMoveSeq > before.lastMoveSeq;
   return [
     ...unless(after.lastMoveSeq >= before.lastMoveSeq, where, "lost its newest move"),

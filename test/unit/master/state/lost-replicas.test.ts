@@ -50,6 +50,23 @@ describe.each(orders)("after the loss of %s", (order) => {
     cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } });
     expect(inSyncNodes(cluster)).toEqual(order.split(" ").slice(-1));
   });
+
+  it("fewer replicas keep another copy if the last primary is missing", () => {
+    const cluster = afterLossOf(...order.split(" "));
+    const last = order.slice(-2);
+    cluster.ok(nodeRegister(last));
+    const { allocationId } = cluster.copy("logs", Number(last.slice(1)) - 1);
+    const item = {
+      ...cluster.ref("logs"),
+      allocationId,
+      reason: "copy_missing",
+      detail: "",
+    } as const;
+    cluster.ok({ kind: "shard.failed", epoch: 1, items: [item] });
+    cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } });
+    expect(inSyncNodes(cluster)).toHaveLength(1);
+    expect(inSyncNodes(cluster)).not.toContain(last);
+  });
 });
 
 describe("a lost replica", () => {
