@@ -82,6 +82,8 @@ describe("the simulator", () => {
       "documents",
       113285772,
     ],
+    ["a clock is set back and then forwards before a gap", "snapshots", 408362490],
+    ["a chain is replaced on a clock that is ahead", "snapshots", 408362626],
     ["a write meets a new primary, a rollover and a block", "lifecycle", 728481019],
     ["a guessed field changes an index just before its rollover", "lifecycle", 728481095],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],

@@ -83,6 +83,13 @@ export class ChainTracker {
     return status?.chain === chain ? status : undefined;
   }
 
+  /** True if the primary has uploaded its whole log to this chain for a running {@link flush}. */
+  isFlushed(key: string, chain: string): boolean {
+    const { nodeId = "", order } = this.orders.get(key) ?? {};
+    const { hasGap = true, flushedId = "" } = this.statusOf(key, chain) ?? {};
+    return nodeId !== "" && !hasGap && flushedId !== "" && flushedId === order?.flush_id;
+  }
+
   noteDamage(key: string, chain: string): void {
     this.#damaged.add(`${key}/${chain}`);
   }

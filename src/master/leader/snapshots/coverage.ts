@@ -75,29 +75,31 @@ async function coverShard(
       async (tip) => tip && (await read(tip, number)),
     ),
   );
-  const replacedMs = next?.replaced?.chain === chain ? next.replaced.completeMs : 0;
+  const markTimes = [last?.timeMs, history[lastAt]?.snapshot.startedAtMs];
+  const markMs = firstPlausible(markTimes, history.slice(lastAt), nowMs);
+  const endTimes = next?.replaced?.chain === chain ? [next.replaced.completeMs] : [];
+  // The leader that wrote `next` has compared that time with its own clock.
+  const replacedMs = firstPlausible(endTimes, history.slice(lastAt + 2), nowMs);
   return {
     fromMs: first?.timeMs ?? 0,
     earliestMs: first === undefined || first.hasWholeLog ? 0 : first.timeMs,
-    untilMs: Math.max(markMsOf(last, history.slice(lastAt), nowMs), replacedMs, live.completeMs),
+    untilMs: Math.max(markMs, replacedMs, live.completeMs),
     mayContinue: next === undefined && !live.isKnown,
     isFlushed: live.isFlushed,
   };
 }
 
 /**
- * `tips` begin with the snapshot of the mark. A time after the end of one of them, or after the
- * present, may be from a clock that was ahead.
+ * Returns the first of these times that is neither after the end of one of `tips` nor after the
+ * present, or 0. The others may be from a clock that was ahead.
  */
-function markMsOf(
-  shard: StoredShard | undefined,
+function firstPlausible(
+  times: readonly (number | undefined)[],
   tips: readonly IndexTip[],
   nowMs: number,
 ): number {
-  if (shard === undefined) return 0;
   const endMs = tips.reduce((ms, { snapshot }) => Math.min(ms, snapshot.endedAtMs), nowMs);
-  const isPlausible = (ms: number): boolean => ms <= endMs + limits.clockStepMsMin;
-  return [shard.timeMs, tips[0]?.snapshot.startedAtMs ?? 0].find(isPlausible) ?? 0;
+  return times.find((ms = 0) => ms <= endMs + limits.clockStepMsMin) ?? 0;
 }
 
 function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {
@@ -127,11 +129,10 @@ function liveChains(
 }
 
 function liveChain(chains: ChainTracker, key: string, chain: string): LiveChain {
-  const { completeMs = 0, hasGap = false, flushedId } = chains.statusOf(key, chain) ?? {};
+  const { completeMs = 0, hasGap = false } = chains.statusOf(key, chain) ?? {};
   const placed = chains.orders.get(key);
   const hasPrimary = placed !== undefined && placed.nodeId !== "";
-  const isFlushed = hasPrimary && !hasGap && flushedId === placed.order.flush_id;
-  return { completeMs, isKnown: hasPrimary || hasGap, isFlushed };
+  return { completeMs, isKnown: hasPrimary || hasGap, isFlushed: chains.isFlushed(key, chain) };
 }
 
 /** Reads each manifest once, and keeps only the requested indices. */

@@ -40,10 +40,11 @@ export class ManifestWriter {
   /** Returns undefined if the manifest is no longer needed. */
   async write(marksOf: () => Marks, isWanted: () => boolean): Promise<SnapshotSummary | undefined> {
     const { context, link, catalog, chains } = this.#parts;
+    const flushedAtMs = context.wallMs();
     // The replaced chains must reach the last mark, or no snapshot covers the moments before it.
     this.#frozen ??= await chains.flush(
       this.#run.replacingIndices(catalog.policyTips.size > 0),
-      () => this.#freeze(marksOf()),
+      () => this.#freeze(marksOf(), flushedAtMs),
     );
     const { folder, manifest } = this.#frozen;
     const partBytes = context.tuning.manifestPartBytes;
@@ -56,7 +57,10 @@ export class ManifestWriter {
     return manifest.summary;
   }
 
-  #freeze(marks: Marks): { readonly folder: string; readonly manifest: Manifest } {
+  #freeze(
+    marks: Marks,
+    flushedAtMs: number,
+  ): { readonly folder: string; readonly manifest: Manifest } {
     const { context, catalog, link } = this.#parts;
     const { state, leadership, session } = context;
     const { clusterUuid } = catalog.own;
@@ -90,7 +94,7 @@ export class ManifestWriter {
     const rank = { epoch: leadership.epoch, version: state.version };
     return {
       folder: manifestFolder(clusterUuid, job.id, rank, session.newId()),
-      manifest: { summary, indices: run.manifestLines(), state: [...lines, ...global] },
+      manifest: { summary, indices: run.manifestLines(flushedAtMs), state: [...lines, ...global] },
     };
   }
 }

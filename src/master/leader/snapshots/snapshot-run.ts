@@ -162,17 +162,18 @@ export class SnapshotRun {
     return this.#indices.filter(({ shards }) => shards.some(isReplacing)).map(({ index }) => index);
   }
 
-  manifestLines(): IndexShards[] {
+  /** `flushedAtMs` is the time of the order to complete the replaced chains. */
+  manifestLines(flushedAtMs: number): IndexShards[] {
     return this.#indices.map(({ index: { name, uuid, version }, shards }) => ({
       name,
       uuid,
       version,
       shards: shards.flatMap((shard) => {
-        const { stored, key, previous, earlier } = shard;
+        const { stored, previous, earlier } = shard;
         if (stored === undefined) return [];
         if (!isReplaced(shard)) return { ...stored, ...(earlier && { replaced: earlier }) };
-        const { chain, completeMs } = this.#chains.statusOf(key, previous.chain) ?? previous;
-        return { ...stored, replaced: { chain, completeMs } };
+        const completeMs = this.#endMsOf(shard, flushedAtMs);
+        return { ...stored, replaced: { chain: previous.chain, completeMs } };
       }),
       failures: shards
         .filter(({ stored }) => stored === undefined)
@@ -188,6 +189,13 @@ export class SnapshotRun {
     return this.#indices.flatMap(({ index, shards }) =>
       shards.map((shard) => progressOf(index, shard)),
     );
+  }
+
+  /** A manifest must not keep a time from a clock that is ahead, because nothing corrects it. */
+  #endMsOf({ key, previous }: ShardRun, flushedAtMs: number): number {
+    const { chain, completeMs } = this.#chains.statusOf(key, previous.chain) ?? previous;
+    if (completeMs <= this.#context.wallMs() + limits.clockStepMsMin) return completeMs;
+    return this.#chains.isFlushed(key, chain) ? flushedAtMs : 0;
   }
 
   #placementFailure(shard: ShardRun, record: ShardRecord): string | undefined {

@@ -69,7 +69,9 @@ export class ChainWriter implements LogReader {
     const { clock } = this.#context;
     const { timeMs, atMs } = this.#complete;
     const correctedMs = Math.floor(clock.wallMs() - (clock.monotonicMs() - atMs));
-    return timeMs - correctedMs >= clockStepMsMin ? correctedMs : timeMs;
+    // A later jump forwards must not revert the correction.
+    if (timeMs - correctedMs >= clockStepMsMin) this.#complete = { timeMs: correctedMs, atMs };
+    return this.#complete.timeMs;
   }
 
   /** True if the chain is damaged, or the log of this primary does not continue it. */

@@ -171,3 +171,20 @@ it.each([-3000, 1500, 3000])("keeps a replaced chain with a constant skew of %i 
   expect(second.indices[0]?.shards).not.toEqual(first.indices[0]?.shards);
   expect(await site.restore(moment, ["books"])).toEqual({ counts: { books: 1 }, warnings: [] });
 });
+
+it.each(["the nodes' clocks", "all clocks"])(
+  "does not extend a chain that was replaced while %s were ahead",
+  async (which) => {
+    const first = await site.protect();
+    for (let count = 0; count < 5; count += 1) await site.write("same");
+    if (which === "all clocks") site.cluster.clock.wallOffsetMs = 3_600_000;
+    else site.setNodeClocks(3_600_000);
+    const second = await site.protect();
+    expect(second.indices[0]?.shards).not.toEqual(first.indices[0]?.shards);
+    site.cluster.clock.wallOffsetMs = 0;
+    site.setNodeClocks(0);
+    const moment = await site.moment();
+    await site.wait(10_000);
+    expect((await coverageOf(first))?.untilMs).toBeLessThan(moment);
+  },
+);
