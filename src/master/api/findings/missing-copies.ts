@@ -9,6 +9,7 @@ import {
   type AllocationSettings,
 } from "../../state/settings/allocation-settings.js";
 import { clusterHealth, indexHealth, shardHealth } from "../../state/health.js";
+import { isLostReplica } from "../../state/indices/lost-replicas.js";
 import { canWaitLonger, isUnassignedByNodeLoss } from "../../state/nodes/mass-loss.js";
 import {
   isActive,
@@ -81,6 +82,8 @@ export interface CauseGroup {
   readonly others: OtherIndices;
   /** A shard of the group, if possible one without a usable copy. */
   example: { readonly indexName: string; readonly shard: number; readonly isUnusable: boolean };
+  /** True if one of the copies could start a shard that has no usable copy. */
+  hasNeededCopy: boolean;
   /** Earliest wall clock time at which a copy of the group became unassigned or began to build. */
   sinceMs: number;
   /**
@@ -173,6 +176,7 @@ function addShard(
     if (group.example.indexName === "" || (blocksShard && !group.example.isUnusable)) {
       group.example = { indexName: index.name, shard: shard.number, isUnusable: blocksShard };
     }
+    group.hasNeededCopy ||= blocksShard || (isUnusable && isLostReplica(shard, copy));
     group.canWaitCount += Number(canWaitInMassLoss(index, shard, copy));
     group.sinceMs = Math.min(group.sinceMs, copy.sinceMs);
     if (copy.state === "UNASSIGNED" && copy.detail !== "") group.detail = copy.detail;
@@ -197,6 +201,7 @@ function groupOf({ groups }: Context, cause: Cause, nodeId: string): CauseGroup 
     indices: new Map(),
     others: { unusableCount: 0, partlyUsableCount: 0, incompleteCount: 0, missingCopiesCount: 0 },
     example: { indexName: "", shard: 0, isUnusable: false },
+    hasNeededCopy: false,
     sinceMs: Infinity,
     canWaitCount: 0,
     detail: "",

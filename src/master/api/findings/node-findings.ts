@@ -212,7 +212,7 @@ function conditionOf(
   if (unreachable !== "") return { kind: "node_lost", text, advice: unreachable };
   const start = `Start ${it}: the log of the node says why it stopped`;
   // The removal of a node with the last copy of a shard would be rejected.
-  if (isAnyUnusable(groups)) return { kind: "node_lost", text, advice: start };
+  if (groups.some((one) => one.hasNeededCopy)) return { kind: "node_lost", text, advice: start };
   const isDrained = names.every((name) => facts.state.intents.has(intentKey("drain", name)));
   const advice = isDrained
     ? `If ${it === "it" ? it : "they"} will not return, ${removalAdvice(names)}`
