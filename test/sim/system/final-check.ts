@@ -51,6 +51,10 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
         .heldShards()
         .some((one) => one.allocationId === copy.allocationId && one.state === "STARTED"),
   );
+  // Old files stay while no node can take the lost second copy.
+  const lacksSecondCopy =
+    shard.copies.filter(isActive).length === 1 && waiting.some(({ nodeId }) => nodeId !== "");
+  const mayDelete = isUsable && !lacksSecondCopy;
   const isOnGo = shard.copies.some((copy) => isActive(copy) && machines.isGo(copy.nodeId));
   const conditions: readonly (readonly [boolean, string])[] = [
     [index.settings.custom["index.blocks.read_only_allow_delete"] === "true", "is blocked"],
@@ -60,7 +64,7 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
     [isUsable && !isOnGo && !cluster.acceptsWrites(shard), "accepts no writes"],
     [
       shard.superseded.some(
-        ({ nodeId }) => (isUsable && deletesFiles(scene, nodeId)) || isRemoved(scene, nodeId),
+        ({ nodeId }) => (mayDelete && deletesFiles(scene, nodeId)) || isRemoved(scene, nodeId),
       ),
       "waits for the deletion of an old copy",
     ],

@@ -29,7 +29,11 @@ export async function loseAfterWarning(scene: Scene, { random }: Step): Promise<
   await untilIdle(scene);
   if (chance(random, 0.6)) await scene.call("DeleteIndex", { index_name: "old2" });
   for (const nodeId of runningNodes(scene).filter(() => chance(random, 0.9))) {
-    const held = cluster.node(nodeId).heldShards();
+    // A copy that has never started takes no space. Spare space would let the order decide.
+    const held = cluster
+      .node(nodeId)
+      .heldShards()
+      .filter(({ state }) => state !== "INITIALIZING");
     const isDeleted = !scene.state.indices.has("old2");
     const oldGib = isDeleted ? 30 : 1;
     const usedGib = held.reduce((sum, one) => sum + (one.indexName === "old2" ? oldGib : 1), 0);
