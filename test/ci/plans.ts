@@ -83,7 +83,8 @@ export function longParts(): ReadonlyMap<string, readonly Step[]> {
     ...longTests(),
     ["sim-masters", randomBatches("raft", "lost-masters", "kubernetes", "chart")],
     ["sim-moves", randomBatches("move", "disaster")],
-    ["sim-nodes", randomBatches("system", "documents")],
+    ["sim-system", randomBatches("system")],
+    ["sim-documents", randomBatches("documents")],
     ["sim-snapshots", randomBatches("snapshots")],
     ["sim-lifecycle", randomBatches("lifecycle")],
     ...numbered("mutants", 8, (name, share) =>
