@@ -1,5 +1,6 @@
 /** Runs the commands that `status` suggests, with the real quidditch-admin. */
 import type { Finding } from "../../../src/common/base/finding.js";
+import type { FindingsReport } from "../../../src/master/api/findings-report.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
 import type { HeldShard } from "../../support/devnode/simulated-node.js";
 import { pick } from "../seeded.js";
@@ -136,7 +137,9 @@ async function run(scene: Scene, line: string): ReturnType<typeof runSimulatedAd
   const [, verb, name = ""] = line.split(" ");
   const losesData = verb === "adopt" || line.includes(lossFlag);
   if (losesData) scene.excuseIndex(name);
-  const result = await runSimulatedAdmin(scene.cluster, line);
+  const { clock, plane, controller } = scene.cluster;
+  const findings = (): Promise<FindingsReport> => scene.status();
+  const result = await runSimulatedAdmin({ clock, plane, controller, findings }, line);
   scene.note(`quidditch-admin ${line}: exit ${String(result.exit)}`);
   return result;
 }

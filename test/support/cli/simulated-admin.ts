@@ -23,6 +23,7 @@ export interface SimulatedLeader {
   readonly plane: FakeControlPlane;
   /** The real controller of data nodes and shards. */
   readonly controller: Controller;
+  readonly findings?: ServerDeps["findings"];
 }
 
 interface ClientHooks {
@@ -87,12 +88,13 @@ export function clientOf(
 
 /** Returns a function that calls the leader's real gRPC handlers, without a network. */
 export function serviceOf(
-  { clock, plane, controller }: SimulatedLeader,
+  { clock, plane, controller, findings }: SimulatedLeader,
   overrides: Pick<ServerDeps, "capacities"> = {},
 ): DirectCall {
   let idsCount = 0;
   return createDirectService({
     ...overrides,
+    ...(findings && { findings }),
     controlPlane: plane,
     nodeReports: controller,
     leaderQueries: controller.leader(),
