@@ -184,8 +184,11 @@ function reconcileReturned(
   const problem = entry === undefined ? absentCopyDetails.returned : problemOf(entry);
   // Only after the node has opened the copy does it know whether the copy is usable.
   if (entry?.phase === "initializing" && problem === "") return { recovering: true, opening: true };
-  if (problem === "" || copy.reason === "copy_missing") return {};
-  return failed(place, copy, "copy_missing", problem);
+  if (problem === "") return {};
+  if (copy.reason !== "copy_missing") return failed(place, copy, "copy_missing", problem);
+  // The node opens a failed copy again without telling the leader, and a red shard waits for it.
+  const isNeeded = shard.inSync.includes(copy.allocationId) && !shard.copies.some(isActive);
+  return entry !== undefined && isNeeded ? { recovering: true } : {};
 }
 
 /**

@@ -69,6 +69,18 @@ describe("a primary whose disk hangs", () => {
     expect(results).toMatchObject([{ result: "found" }]);
   });
 
+  it.each([15_000, 30_000, 45_000])("starts soon after it was opened again (%i ms)", async (ms) => {
+    const shard = await ScriptedShard.open(1);
+    const { cluster } = shard;
+    shard.primary.hangDisk(ms);
+    await shard.resultOf(Promise.race([shard.fill(0, 1), pause(cluster.clock, 12_000)]));
+    expect(cluster.isComplete("books")).toBe(false);
+    await shard.until(() => shard.nodes[0]?.copies[0]?.readable === true);
+    const openedAtMs = cluster.clock.monotonicMs();
+    await shard.untilAllStarted();
+    expect(cluster.clock.monotonicMs() - openedAtMs).toBeLessThan(2500);
+  });
+
   it("lets its node stop", async () => {
     const shard = await ScriptedShard.open(1);
     const { primary } = shard;
