@@ -89,6 +89,7 @@ describe("the simulator", () => {
     ["a filled disk loses a copy before the warning of a loss", "system", 888093346],
     ["an operator confirms the deletions after a restore, as advised", "system", 888093498],
     ["an operator follows the advice soon after the only copy has hung", "documents", 1057253229],
+    ["two clocks are ahead in turn while a chain is replaced", "snapshots", 309940767],
     ["a write meets a new primary, a rollover and a block", "lifecycle", 728481019],
     ["a guessed field changes an index just before its rollover", "lifecycle", 728481095],
     ["a node gets a new replica after the deletion of its copy has hung", "documents", 889301932],

@@ -40,11 +40,11 @@ export class ManifestWriter {
   /** Returns undefined if the manifest is no longer needed. */
   async write(marksOf: () => Marks, isWanted: () => boolean): Promise<SnapshotSummary | undefined> {
     const { context, link, catalog, chains } = this.#parts;
-    const flushedAtMs = context.wallMs();
+    const startMs = context.monotonicMs();
     // The replaced chains must reach the last mark, or no snapshot covers the moments before it.
     this.#frozen ??= await chains.flush(
       this.#run.replacingIndices(catalog.policyTips.size > 0),
-      () => this.#freeze(marksOf(), flushedAtMs),
+      () => this.#freeze(marksOf(), context.monotonicMs() - startMs),
     );
     const { folder, manifest } = this.#frozen;
     const partBytes = context.tuning.manifestPartBytes;
@@ -57,10 +57,7 @@ export class ManifestWriter {
     return manifest.summary;
   }
 
-  #freeze(
-    marks: Marks,
-    flushedAtMs: number,
-  ): { readonly folder: string; readonly manifest: Manifest } {
+  #freeze(marks: Marks, flushMs: number): { readonly folder: string; readonly manifest: Manifest } {
     const { context, catalog, link } = this.#parts;
     const { state, leadership, session } = context;
     const { clusterUuid } = catalog.own;
@@ -91,6 +88,8 @@ export class ManifestWriter {
     const lines = run.records().map((index): StateLine => ({ kind: "index", index }));
     const repositories = link.spec.id === undefined ? [] : repositoryLines(state);
     const global = job.includesGlobalState ? [...globalLines(state), ...repositories] : [];
+    // The wall clock can have been corrected during the flush.
+    const flushedAtMs = Math.floor(endedAtMs - flushMs);
     const rank = { epoch: leadership.epoch, version: state.version };
     return {
       folder: manifestFolder(clusterUuid, job.id, rank, session.newId()),
