@@ -176,7 +176,7 @@ function addShard(
     if (group.example.indexName === "" || (blocksShard && !group.example.isUnusable)) {
       group.example = { indexName: index.name, shard: shard.number, isUnusable: blocksShard };
     }
-    group.hasNeededCopy ||= blocksShard || (isUnusable && isLostReplica(shard, copy));
+    noteNeededCopy(group, { shard, isUnusable }, copy);
     group.canWaitCount += Number(canWaitInMassLoss(index, shard, copy));
     group.sinceMs = Math.min(group.sinceMs, copy.sinceMs);
     if (copy.state === "UNASSIGNED" && copy.detail !== "") group.detail = copy.detail;
@@ -185,6 +185,14 @@ function addShard(
       group.failures.set(`${failure.nodeId} ${failure.primaryNodeId}`, failure);
     }
   }
+}
+
+function noteNeededCopy(
+  group: CauseGroup,
+  { shard, isUnusable }: { readonly shard: ShardRecord; readonly isUnusable: boolean },
+  copy: ShardCopy,
+): void {
+  group.hasNeededCopy ||= isUnusable && (copy.role === "primary" || isLostReplica(shard, copy));
 }
 
 function canWaitInMassLoss(index: IndexRecord, shard: ShardRecord, copy: ShardCopy): boolean {
