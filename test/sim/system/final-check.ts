@@ -54,7 +54,7 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
   // Old files stay while no node can take the lost second copy.
   const lacksSecondCopy =
     shard.copies.filter(isActive).length === 1 && waiting.some(({ nodeId }) => nodeId !== "");
-  const mayDelete = isUsable && !lacksSecondCopy;
+  const mayDelete = isUsable && !(lacksSecondCopy && free === undefined);
   const isOnGo = shard.copies.some((copy) => isActive(copy) && machines.isGo(copy.nodeId));
   const conditions: readonly (readonly [boolean, string])[] = [
     [index.settings.custom["index.blocks.read_only_allow_delete"] === "true", "is blocked"],
