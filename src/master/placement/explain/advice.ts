@@ -20,7 +20,12 @@ import { decideStay } from "../rules/decider.js";
 import { nextStep, type NextStep, type ShardQuery } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { holdersOfInSync } from "./remedies.js";
-import { primaryOf, type ShardCopy, type ShardRecord } from "../../../common/model/model.js";
+import {
+  primaryOf,
+  type ShardCopy,
+  type ShardRecord,
+  type UnassignedCopy,
+} from "../../../common/model/model.js";
 import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
 
 export type Advice =
@@ -148,19 +153,30 @@ function fixText(changes: readonly Change[], { index, shard, copy }: CopyQuestio
   const which = `the ${copy.role} in slot ${String(copy.slot)}`;
   const isRemoved = changes.some((change) => change.kind === "replicas");
   const losesData = changes.some((change) => change.kind === "accept_data_loss");
-  const check = losesData ? diskQuestion(shard) : "";
+  const check = losesData ? checkBeforeLoss(shard) : "";
   return `${check}${steps}; then ${which} is ${isRemoved ? "no longer needed" : "placed"}`;
 }
 
-/** A node that starts without its disk loses no files, and the shard returns with the disk. */
-function diskQuestion({ copies, inSync }: ShardRecord): string {
-  const absentDetails: readonly string[] = Object.values(absentCopyDetails);
-  const emptied = copies.find(
-    (copy) =>
-      copy.state === "UNASSIGNED" &&
-      inSync.includes(copy.allocationId) &&
-      absentDetails.includes(copy.detail),
+/**
+ * An in-sync copy that counts as missing may still have its files. Its node may have started
+ * without its disk, or the disk may hang or be full.
+ */
+function checkBeforeLoss({ copies, inSync }: ShardRecord): string {
+  const missing = copies.flatMap((copy) =>
+    copy.state === "UNASSIGNED" && copy.nodeId !== "" && inSync.includes(copy.allocationId)
+      ? [copy]
+      : [],
   );
+  const isAbsent = ({ detail }: UnassignedCopy): boolean =>
+    Object.values(absentCopyDetails).some((text) => detail.endsWith(text));
+  const failed = missing.find((copy) => copy.reason === "copy_missing" && !isAbsent(copy));
+  if (failed !== undefined) {
+    return (
+      `the in-sync copy on ${failed.nodeId} has failed (${failed.detail}): fix the cause. Unless its ` +
+      "files are damaged, the shard returns within a minute. Only if it does not, "
+    );
+  }
+  const emptied = missing.find(isAbsent);
   if (emptied === undefined) return "";
   return (
     `${emptied.nodeId} runs without the files of this shard: is its disk mounted, and is its data ` +

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { logAgeMsMin, trimIntervalMs } from "../../../../src/node/library/replication/limits.js";
-import { serviceOf } from "../../../support/cli/simulated-admin.js";
+import { runSimulatedAdmin, serviceOf } from "../../../support/cli/simulated-admin.js";
 import { inBackground } from "../../../support/cli/simulated-rollout.js";
 import { ScriptedShard } from "../../../support/node-library/scripted-shard.js";
 
@@ -82,6 +82,34 @@ it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
     intents: [{ progress: { is_empty: isEmpty } }],
   });
 });
+
+it.each([
+  ["hangs", "the in-sync copy on n1 has failed .*: fix the cause"],
+  ["is full", "the in-sync copy on n1 has failed .*: fix the cause"],
+  ["is empty", "n1 runs without the files of this shard: is its disk mounted"],
+] as const)(
+  "if the disk of the only copy %s, data loss is not the first advice",
+  async (...row) => {
+    const [fault, advice] = row;
+    const shard = await ScriptedShard.open(1);
+    const { cluster, primary } = shard;
+    await shard.fill(0, 1);
+    if (fault === "hangs") primary.hangDisk(60_000);
+    else if (fault === "is full") primary.isDiskFull = true;
+    else {
+      primary.crash("power");
+      primary.files.wipe();
+      shard.start(primary);
+    }
+    inBackground(shard.fill(1, 2));
+    await shard.until(() => cluster.shard("books").copies[0]?.state === "UNASSIGNED");
+    await cluster.clock.advance(3000);
+    const { output } = await shard.resultOf(runSimulatedAdmin(cluster, "shard explain books 0"));
+    expect(output.replaceAll(/\s+/g, " ")).toMatch(
+      new RegExp(`${advice}.* Only if .* accept the loss`),
+    );
+  },
+);
 
 it.each([{ logBytesMax: 0 }, { logAgeMsMax: 0 }])(
   "with %j, the only copy trims its log only when its disk has space",
