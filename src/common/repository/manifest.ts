@@ -89,6 +89,12 @@ export interface StoredShard {
   readonly hasWholeLog?: true | undefined;
 }
 
+/**
+ * The `completeMs` of a chain that was replaced while the clock of its primary was ahead. Nothing
+ * corrects the times of its entries. An older master takes it for an early end.
+ */
+export const endOfChainAhead = 1;
+
 export interface FailedShard {
   readonly number: number;
   /** Empty if the shard had no primary. */

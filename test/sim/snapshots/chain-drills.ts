@@ -183,8 +183,6 @@ async function trimmedLog(stage: Stage): Promise<void> {
   const rule: Rule = ({ action }) => (action === "write" ? { kind: "lost request" } : undefined);
   store.rules.add(rule);
   primary.clockLeadMs = 0;
-  // A node cannot separate this step from the skip below, unless it reports in between.
-  await home.wait(6000);
   const moments = [];
   for (let count = 0; count < 4; count += 1) {
     await write(stage);

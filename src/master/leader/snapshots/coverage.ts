@@ -3,7 +3,11 @@
  * show that its chain was replaced or had a gap. Without this check, a restore to a later moment
  * would silently lack writes.
  */
-import { readShards, type StoredShard } from "../../../common/repository/manifest.js";
+import {
+  endOfChainAhead,
+  readShards,
+  type StoredShard,
+} from "../../../common/repository/manifest.js";
 import type { ChainTracker } from "./chain-tracker.js";
 import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";
 import { limits } from "./limits.js";
@@ -22,7 +26,7 @@ interface LiveChain {
   readonly isFlushed: boolean;
 }
 
-interface ShardCoverage extends Omit<Coverage, "possibleUntilMs">, Pick<LiveChain, "isFlushed"> {
+interface ShardCoverage extends Coverage, Pick<LiveChain, "isFlushed"> {
   /** True if neither a later chain nor a primary shows where the chain ends. */
   readonly mayContinue: boolean;
 }
@@ -77,13 +81,22 @@ async function coverShard(
   );
   const markTimes = [last?.timeMs, history[lastAt]?.snapshot.startedAtMs];
   const markMs = firstPlausible(markTimes, history.slice(lastAt), nowMs);
-  const endTimes = next?.replaced?.chain === chain ? [next.replaced.completeMs] : [];
+  const storedEndMs = next?.replaced?.chain === chain ? next.replaced.completeMs : 0;
+  const wasAhead = storedEndMs === endOfChainAhead;
+  const endTimes = wasAhead ? [] : [storedEndMs];
   // The leader that wrote `next` has compared that time with its own clock.
   const replacedMs = firstPlausible(endTimes, history.slice(lastAt + 2), nowMs);
+  const endMs = Math.max(replacedMs, live.completeMs);
+  // If two clocks disagree, the earlier time is certain and the later one is possible.
+  const isMarkDoubted = endMs > 0 && markMs > endMs + limits.clockStepMsMin;
+  const untilMs = isMarkDoubted ? endMs : Math.max(markMs, endMs);
+  const laterTimes = wasAhead ? [history[lastAt + 1]?.snapshot.endedAtMs] : endTimes;
+  const possible = [markTimes, laterTimes].map((times) => firstPlausible(times, [], nowMs));
   return {
     fromMs: first?.timeMs ?? 0,
     earliestMs: first === undefined || first.hasWholeLog ? 0 : first.timeMs,
-    untilMs: Math.max(markMs, replacedMs, live.completeMs),
+    untilMs,
+    possibleUntilMs: Math.max(untilMs, ...possible),
     mayContinue: next === undefined && !live.isKnown,
     isFlushed: live.isFlushed,
   };
@@ -105,12 +118,14 @@ function firstPlausible(
 function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {
   const untilMs = Math.min(...shards.map((one) => one.untilMs));
   const behind = shards.filter(({ isFlushed }) => !isFlushed);
-  const ends = behind.filter(({ mayContinue }) => !mayContinue).map((one) => one.untilMs);
+  const ends = behind.filter(({ mayContinue }) => !mayContinue).map((one) => one.possibleUntilMs);
+  const possible =
+    mayBeFollowed && ends.length < behind.length ? ends : shards.map((one) => one.possibleUntilMs);
   return {
     fromMs: Math.max(...shards.map(({ fromMs }) => fromMs)),
     earliestMs: Math.max(...shards.map(({ earliestMs }) => earliestMs)),
     untilMs,
-    possibleUntilMs: mayBeFollowed && ends.length < behind.length ? Math.min(...ends) : untilMs,
+    possibleUntilMs: Math.min(...possible),
   };
 }
 

@@ -75,7 +75,7 @@ export interface Coverage {
   readonly earliestMs: number;
   /** The chains have each write that was acknowledged before this time. */
   readonly untilMs: number;
-  /** After `untilMs` if a policy may have continued a chain, and no primary can say for how long. */
+  /** After `untilMs` if clocks disagree, or if no primary can say how long a chain was continued. */
   readonly possibleUntilMs: number;
 }
 

@@ -81,6 +81,8 @@ export const limits = {
   pendingLinesCountMax: 100_000,
   /** A smaller step of the wall clock does not begin a new upload of the record. */
   clockStepMsMin: 1_000,
+  /** A restore to a moment needs a margin for this difference between two clocks. */
+  clockMarginMs: 5_000,
   /** A leader that begins within this time confirms an earlier clock of its predecessor. */
   handoverMsMax: 600_000,
   /** A time that is further in the future is from a wrong clock. */

@@ -1,6 +1,10 @@
 /** Collects the marks of one running snapshot, and decides which of its shards have failed. */
 import type { ChainReport__Output } from "../../../common/generated/quidditch/data/ChainReport.js";
-import type { IndexShards, StoredShard } from "../../../common/repository/manifest.js";
+import {
+  endOfChainAhead,
+  type IndexShards,
+  type StoredShard,
+} from "../../../common/repository/manifest.js";
 import {
   hasCapability,
   type IndexRecord,
@@ -194,8 +198,10 @@ export class SnapshotRun {
   /** A manifest must not keep a time from a clock that is ahead, because nothing corrects it. */
   #endMsOf({ key, previous }: ShardRun, flushedAtMs: number): number {
     const { chain, completeMs } = this.#chains.statusOf(key, previous.chain) ?? previous;
-    if (completeMs <= this.#context.wallMs() + limits.clockStepMsMin) return completeMs;
-    return this.#chains.isFlushed(key, chain) ? flushedAtMs : 0;
+    const leadMs = completeMs - this.#context.wallMs();
+    if (leadMs <= limits.clockStepMsMin) return completeMs;
+    if (!this.#chains.isFlushed(key, chain)) return 0;
+    return leadMs <= limits.clockMarginMs ? flushedAtMs : endOfChainAhead;
   }
 
   #placementFailure(shard: ShardRun, record: ShardRecord): string | undefined {

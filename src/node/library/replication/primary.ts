@@ -85,6 +85,7 @@ export class Primary {
   async write(request: Request<"Write">): Promise<Response<"Write">> {
     await this.#started;
     if (this.#writes === undefined) return refusalOf("REFUSAL_NOT_PRIMARY", -1);
+    this.#uploads.noteWrite();
     return this.#writes.write(request);
   }
 

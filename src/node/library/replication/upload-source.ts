@@ -21,6 +21,8 @@ export interface TimedMark extends Mark {
 export interface LogReader {
   /** It needs the entries after this position. Infinity if it needs none. */
   readonly neededPosition: number;
+  /** Called before each write, which may get the time of a clock that was just set back. */
+  noteClock(): void;
 }
 
 /** The asynchronous methods throw when the primary has ended. */
@@ -64,6 +66,10 @@ export class UploadSource {
     this.#orderDueMs = -Infinity;
     this.#readers.add(reader);
     signal.addEventListener("abort", () => this.#readers.delete(reader), { once: true });
+  }
+
+  noteWrite(): void {
+    for (const reader of this.#readers) reader.noteClock();
   }
 
   /** Returns a committed mark after all writes that any primary had acknowledged at its time. */

@@ -69,9 +69,7 @@ export class ChainWriter implements LogReader {
     const { clock } = this.#context;
     const { timeMs, atMs } = this.#complete;
     const correctedMs = Math.floor(clock.wallMs() - (clock.monotonicMs() - atMs));
-    // A later jump forwards must not revert the correction.
-    if (timeMs - correctedMs >= clockStepMsMin) this.#complete = { timeMs: correctedMs, atMs };
-    return this.#complete.timeMs;
+    return timeMs - correctedMs >= clockStepMsMin ? correctedMs : timeMs;
   }
 
   /** True if the chain is damaged, or the log of this primary does not continue it. */
@@ -98,9 +96,15 @@ export class ChainWriter implements LogReader {
     this.#stopping.abort();
   }
 
+  /** Keeps a correction of {@link completeMs}, so that a later jump forwards cannot revert it. */
+  noteClock(): void {
+    this.#complete.timeMs = this.completeMs;
+  }
+
   /** Starts an upload in the background if `flushId` is new, or if a regular one is due. */
   follow(isRegular: boolean, flushId = ""): void {
     const { clock, tuning, repository, source, onDone } = this.#context;
+    this.noteClock();
     this.#corrections.watch(() => pointOf(endMark(source.history)));
     const isFlush = flushId !== "" && flushId !== this.flushedId;
     const intervalMs = repository.uploadIntervalMs ?? tuning.uploadIntervalMs;

@@ -44,7 +44,8 @@ export function coverageWarnings(
   if (untilMs >= (moment === "latest" ? requestedAtMs - clockSkewMs : moment)) return [];
   const until = timeText(untilMs);
   if (possibleUntilMs >= (moment === "latest" ? Infinity : moment)) {
-    return [`[${index}] gets all writes until ${until}, and the later ones that were uploaded`];
+    const doubt = "later ones are missing if they were not uploaded, or if a clock was ahead";
+    return [`[${index}] gets all writes until ${until}; ${doubt}`];
   }
   const text = `the log of [${index}] after this snapshot is complete only until ${until}`;
   if (moment === "latest") return [text];
