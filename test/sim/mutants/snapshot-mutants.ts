@@ -201,13 +201,13 @@ const ofChains: readonly Bug[] = [
   {
     name: "moment-ignores-end-of-chain",
     file: "master/leader/snapshots/coverage.ts",
-    find: "replacedMs, live.completeMs)",
-    replace: "Infinity)",
+    find: "liveMs: live.completeMs",
+    replace: "liveMs: Infinity",
     foundBy: "moment",
   },
   {
     name: "mark-in-the-future-covers-gap",
-    file: "master/leader/snapshots/coverage.ts",
+    file: "master/leader/snapshots/chain-end.ts",
     find: "ms <= endMs + limits.clockStepMsMin",
     replace: "true",
     foundBy: "moment",

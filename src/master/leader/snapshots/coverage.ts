@@ -3,14 +3,10 @@
  * show that its chain was replaced or had a gap. Without this check, a restore to a later moment
  * would silently lack writes.
  */
-import {
-  endOfChainAhead,
-  readShards,
-  type StoredShard,
-} from "../../../common/repository/manifest.js";
+import { readShards, type StoredShard } from "../../../common/repository/manifest.js";
+import { endOfChain } from "./chain-end.js";
 import type { ChainTracker } from "./chain-tracker.js";
 import type { Coverage, ListedIndex, ListedSnapshot } from "./leader-snapshots.js";
-import { limits } from "./limits.js";
 import { orderKey } from "./orders.js";
 import type { RepositoryManager } from "./repository-manager.js";
 import { compareSnapshots, type IndexTip, restorableIndices } from "./stored-snapshots.js";
@@ -79,40 +75,15 @@ async function coverShard(
       async (tip) => tip && (await read(tip, number)),
     ),
   );
-  const markTimes = [last?.timeMs, history[lastAt]?.snapshot.startedAtMs];
-  const markMs = firstPlausible(markTimes, history.slice(lastAt), nowMs);
-  const storedEndMs = next?.replaced?.chain === chain ? next.replaced.completeMs : 0;
-  const wasAhead = storedEndMs === endOfChainAhead;
-  const endTimes = wasAhead ? [] : [storedEndMs];
-  // The leader that wrote `next` has compared that time with its own clock.
-  const replacedMs = firstPlausible(endTimes, history.slice(lastAt + 2), nowMs);
-  const endMs = Math.max(replacedMs, live.completeMs);
-  // If two clocks disagree, the earlier time is certain and the later one is possible.
-  const isMarkDoubted = endMs > 0 && markMs > endMs + limits.clockStepMsMin;
-  const untilMs = isMarkDoubted ? endMs : Math.max(markMs, endMs);
-  const laterTimes = wasAhead ? [history[lastAt + 1]?.snapshot.endedAtMs] : endTimes;
-  const possible = [markTimes, laterTimes].map((times) => firstPlausible(times, [], nowMs));
+  const replaced = next?.replaced?.chain === chain ? next.replaced : undefined;
+  const times = { markMs: last?.timeMs, replacedMs: replaced?.completeMs, liveMs: live.completeMs };
   return {
     fromMs: first?.timeMs ?? 0,
     earliestMs: first === undefined || first.hasWholeLog ? 0 : first.timeMs,
-    untilMs,
-    possibleUntilMs: Math.max(untilMs, ...possible),
+    ...endOfChain(times, history.slice(lastAt), nowMs),
     mayContinue: next === undefined && !live.isKnown,
     isFlushed: live.isFlushed,
   };
-}
-
-/**
- * Returns the first of these times that is neither after the end of one of `tips` nor after the
- * present, or 0. The others may be from a clock that was ahead.
- */
-function firstPlausible(
-  times: readonly (number | undefined)[],
-  tips: readonly IndexTip[],
-  nowMs: number,
-): number {
-  const endMs = tips.reduce((ms, { snapshot }) => Math.min(ms, snapshot.endedAtMs), nowMs);
-  return times.find((ms = 0) => ms <= endMs + limits.clockStepMsMin) ?? 0;
 }
 
 function intersection(shards: readonly ShardCoverage[], mayBeFollowed: boolean): Coverage {

@@ -8,16 +8,16 @@ import { logAgeMsMin } from "./limits.js";
 import { decodeEntry, decodeHead, endOf, type LogEntry } from "./messages.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
 import type { ReplicaGroup } from "./replica-group.js";
-import type { LogReader } from "./upload-source.js";
+import type { UploadSource } from "./upload-source.js";
 
 export class Retention {
   readonly #group: ReplicaGroup;
   readonly #recovering: RecoveringCopies;
-  readonly #uploads: LogReader;
+  readonly #uploads: UploadSource;
   /** The first entry, kept so that an idle copy need not open its files. */
   #oldest: Pick<LogEntry, "start" | "time_ms"> | undefined;
 
-  constructor(group: ReplicaGroup, recovering: RecoveringCopies, uploads: LogReader) {
+  constructor(group: ReplicaGroup, recovering: RecoveringCopies, uploads: UploadSource) {
     this.#uploads = uploads;
     this.#recovering = recovering;
     this.#group = group;
