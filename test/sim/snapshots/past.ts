@@ -76,7 +76,9 @@ export function metadataLines(
   state: ClusterState,
   isCompared: (index: IndexRecord) => boolean,
 ): string[] {
-  const indices = state.indices.sortedValues().filter(isCompared);
+  const all = state.indices.sortedValues();
+  const compared = all.filter(isCompared);
+  const indices = compared.map((index) => withInheritedWrites(index, all, compared));
   const settings = Object.entries(settingLayers(state.settings).persistent);
   return [
     ...indices.map(
@@ -100,6 +102,21 @@ export function metadataLines(
       .map(({ name, description }) => `${name} ${description}`),
     ...settings.filter(([key]) => key === changedSetting).map((entry) => entry.join()),
   ];
+}
+
+/** If a restore omits the write index of a stream, the highest remaining generation writes. */
+function withInheritedWrites(
+  index: IndexRecord,
+  all: readonly IndexRecord[],
+  compared: readonly IndexRecord[],
+): IndexRecord {
+  const { stream } = index;
+  if (stream === undefined) return index;
+  const isNewer = ({ stream: other }: IndexRecord): boolean =>
+    other?.name === stream.name && other.generation > stream.generation;
+  if (!all.some(isNewer) || compared.some(isNewer)) return index;
+  const aliasOptions = { ...index.aliasOptions, [stream.name]: { isWriteIndex: true } };
+  return { ...index, aliasOptions };
 }
 
 export const changedSetting = "cluster.routing.allocation.node_concurrent_recoveries";
