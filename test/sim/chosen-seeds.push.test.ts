@@ -85,6 +85,7 @@ describe("the simulator", () => {
     ["a clock is set back and then forwards before a gap", "snapshots", 408362490],
     ["dozens of writes to one document overlap", "snapshots", 553237343],
     ["a restore omits the write index of a stream", "snapshots", 556324455],
+    ["the leader is ahead when a node uploads entries from the future", "snapshots", 556325103],
     ["a chain is replaced on a clock that is ahead", "snapshots", 408362626],
     ["a drained node keeps old files for a shard with one copy", "system", 888093201],
     ["a silent node has the last complete copy as a lost replica", "system", 888093253],

@@ -147,7 +147,7 @@ export class ChainWriter implements LogReader {
       if (this.#isBroken || end?.position !== mark.position) return undefined;
       this.#corrections.noteTime(end, mark.timeMs);
       if (this.#corrections.isDue) await this.#inSlot(() => this.#storeCorrections());
-      this.#complete = { timeMs: mark.timeMs, atMs };
+      if (!this.#corrections.isDisputed) this.#complete = { timeMs: mark.timeMs, atMs };
       this.#caughtUp = { bytes: mark.bytes, atMs };
       return mark;
     });

@@ -44,6 +44,11 @@ export class ClockCorrections {
     return this.#suspicions.some(({ isWanted, isStored }) => isWanted !== isStored);
   }
 
+  /** True while only the leader's clock prevents a correction. That clock can be the wrong one. */
+  get isDisputed(): boolean {
+    return this.#suspicions.some((one) => !one.isWanted && isFuture(one, this.#clock.wallMs()));
+  }
+
   /** Must be called regularly. */
   watch(logEnd: () => ChainPoint): void {
     const [timeMs, monotonicMs] = [Math.floor(this.#clock.wallMs()), this.#clock.monotonicMs()];
@@ -87,13 +92,17 @@ export class ClockCorrections {
     if (this.#suspicions.length === 0) return;
     const nowMs = this.#clock.monotonicMs();
     for (const one of this.#suspicions.filter(({ endMs }) => nowMs < endMs)) {
-      const isFuture = (ms: number): boolean => one.oldMs - ms > clockStepMsMin / 4;
-      one.isWanted = isFuture(this.#clock.wallMs()) && (one.isWanted || isFuture(this.#leaderMs()));
+      one.isWanted =
+        isFuture(one, this.#clock.wallMs()) && (one.isWanted || isFuture(one, this.#leaderMs()));
     }
     this.#suspicions = this.#suspicions.filter(
       ({ endMs, isWanted, isStored }) => nowMs < endMs || isWanted !== isStored,
     );
   }
+}
+
+function isFuture({ oldMs }: Suspicion, nowMs: number): boolean {
+  return oldMs - nowMs > clockStepMsMin / 4;
 }
 
 /** Returns the real time of an entry. The corrections must be on its path. */
