@@ -32,8 +32,9 @@ export function endOfChain(
   const isMarkDoubted = endMs > 0 && markedMs > endMs + limits.clockStepMsMin;
   const untilMs = isMarkDoubted ? endMs : Math.max(markedMs, endMs);
   const laterTimes = wasAhead ? [next?.snapshot.endedAtMs] : endTimes;
-  const possible = [markTimes, laterTimes].map((times) => firstPlausible(times, [], nowMs));
-  return { untilMs, possibleUntilMs: Math.max(untilMs, ...possible) };
+  const possibleMarkMs = firstPlausible(markTimes, tips.slice(0, 1), nowMs);
+  const possibleEndMs = firstPlausible(laterTimes, [], nowMs);
+  return { untilMs, possibleUntilMs: Math.max(untilMs, possibleMarkMs, possibleEndMs) };
 }
 
 /**

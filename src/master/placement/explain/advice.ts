@@ -172,8 +172,8 @@ function checkBeforeLoss({ copies, inSync }: ShardRecord): string {
   const failed = missing.find((copy) => copy.reason === "copy_missing" && !isAbsent(copy));
   if (failed !== undefined) {
     return (
-      `the in-sync copy on ${failed.nodeId} has failed (${failed.detail}): fix the cause. Unless its ` +
-      "files are damaged, the shard returns within a minute. Only if it does not, "
+      `the in-sync copy on ${failed.nodeId} has failed (${failed.detail}): fix the cause. The shard ` +
+      `returns when ${failed.nodeId} runs and can open its files. Only if they are lost or damaged, `
     );
   }
   const emptied = missing.find(isAbsent);

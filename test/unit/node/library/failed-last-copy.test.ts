@@ -86,6 +86,7 @@ it.each(cases)("a node drain %s", async (_, events, isEmpty) => {
 it.each([
   ["hangs", "the in-sync copy on n1 has failed .*: fix the cause"],
   ["is full", "the in-sync copy on n1 has failed .*: fix the cause"],
+  ["is full, and its node is down", "fix the cause. The shard returns when n1 runs"],
   ["is empty", "n1 runs without the files of this shard: is its disk mounted"],
 ] as const)(
   "if the disk of the only copy %s, data loss is not the first advice",
@@ -95,7 +96,7 @@ it.each([
     const { cluster, primary } = shard;
     await shard.fill(0, 1);
     if (fault === "hangs") primary.hangDisk(60_000);
-    else if (fault === "is full") primary.isDiskFull = true;
+    else if (fault.startsWith("is full")) primary.isDiskFull = true;
     else {
       primary.crash("power");
       primary.files.wipe();
@@ -103,6 +104,7 @@ it.each([
     }
     inBackground(shard.fill(1, 2));
     await shard.until(() => cluster.shard("books").copies[0]?.state === "UNASSIGNED");
+    if (fault.endsWith("is down")) primary.crash("power");
     await cluster.clock.advance(3000);
     const { output } = await shard.resultOf(runSimulatedAdmin(cluster, "shard explain books 0"));
     expect(output.replaceAll(/\s+/g, " ")).toMatch(

@@ -46,7 +46,10 @@ it("a later snapshot on a leader that is behind keeps a replaced chain restorabl
   setClocks("leader", 0);
   await site.wait(120_000);
   await site.protect();
-  expect((await site.restore(moment, ["books"])).counts).toEqual({ books: 1 });
+  expect(await site.restore(moment, ["books"])).toEqual({
+    counts: { books: 1 },
+    warnings: ["[books] can lack writes, because a clock was wrong"],
+  });
 });
 
 it.each([45_000, hourMs])("warns of a chain that was replaced %i ms ahead", async (leadMs) => {
@@ -62,12 +65,15 @@ it.each([45_000, hourMs])("warns of a chain that was replaced %i ms ahead", asyn
   setClocks("nodes", 0);
   await site.wait(120_000);
   const { warnings } = await site.restore(moment, ["books"]);
-  expect(warnings).toEqual([expect.stringContaining("if a clock was ahead")]);
+  expect(warnings).toEqual([expect.stringContaining("if a clock was wrong")]);
 });
 
-it.each(["all", "nodes"] as const)(
+it.each([
+  ["all", "gets all writes until"],
+  ["nodes", "is complete only until"],
+] as const)(
   "a mark from a clock that was ahead does not hide a gap after its time has come (%s)",
-  async (which) => {
+  async (which, text) => {
     await protectWithSmallLog();
     setClocks(which, 300_000);
     await site.write("future");
@@ -80,7 +86,7 @@ it.each(["all", "nodes"] as const)(
     const moment = await site.moment();
     await endOutage();
     const said = await site.restore(moment, ["books"]).then(({ warnings }) => warnings, String);
-    expect(String(said)).toMatch(/gets all writes until|is complete only until/);
+    expect(String(said)).toContain(text);
   },
 );
 
