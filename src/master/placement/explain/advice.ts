@@ -20,13 +20,8 @@ import { decideStay } from "../rules/decider.js";
 import { nextStep, type NextStep, type ShardQuery } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { holdersOfInSync } from "./remedies.js";
-import {
-  primaryOf,
-  type ShardCopy,
-  type ShardRecord,
-  type UnassignedCopy,
-} from "../../../common/model/model.js";
-import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
+import { primaryOf, type ShardCopy, type ShardRecord } from "../../../common/model/model.js";
+import { isAbsent } from "../../state/nodes/shards-by-node.js";
 
 export type Advice =
   | { readonly kind: "nothing_to_do"; readonly slot: number; readonly text: string }
@@ -167,8 +162,6 @@ function checkBeforeLoss({ copies, inSync }: ShardRecord): string {
       ? [copy]
       : [],
   );
-  const isAbsent = ({ detail }: UnassignedCopy): boolean =>
-    Object.values(absentCopyDetails).some((text) => detail.endsWith(text));
   const failed = missing.find((copy) => copy.reason === "copy_missing" && !isAbsent(copy));
   if (failed !== undefined) {
     return (

@@ -9,7 +9,7 @@
 import { ownValue } from "../../../common/base/own-value.js";
 import { compareStrings } from "../../../common/base/sorted.js";
 import { danglingOn, isRemoved, isRunning } from "../../state/nodes/absence.js";
-import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
+import { isAbsent } from "../../state/nodes/shards-by-node.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -148,9 +148,7 @@ function mayHaveFiles(
   const isUp = isRunning(state, nodeId);
   const isReported = isUp ? leaderStats.hasFiles?.(nodeId, ref) : undefined;
   const mayBeClosed = (copy: ShardCopy): boolean =>
-    copy.state === "UNASSIGNED" && copy.reason === "copy_missing"
-      ? !Object.values(absentCopyDetails).some((text) => copy.detail.endsWith(text))
-      : !isUp;
+    copy.state === "UNASSIGNED" && copy.reason === "copy_missing" ? !isAbsent(copy) : !isUp;
   return isReported ?? shard.copies.some((copy) => copy.nodeId === nodeId && mayBeClosed(copy));
 }
 

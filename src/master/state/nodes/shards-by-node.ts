@@ -34,6 +34,10 @@ export const absentCopyDetails = {
   returned: "the node rejoined without the shard",
 } as const;
 
+export function isAbsent({ detail }: UnassignedCopy): boolean {
+  return Object.values(absentCopyDetails).some((text) => detail.endsWith(text));
+}
+
 export function isFailedByPrimary(copy: ShardCopy): copy is UnassignedCopy {
   return copy.state === "UNASSIGNED" && copy.reason === "primary_failed";
 }

@@ -111,7 +111,7 @@ export function correctedMsOf(
   corrections: readonly ClockCorrection[],
 ): number {
   const later = corrections.filter((one) => start.position < one.position && givenMs > one.timeMs);
-  // One jump can have several corrections. Those of a later jump have another step.
+  // One jump can have several corrections. A later jump has another step.
   const firstMs = Math.min(...later.map(({ timeMs }) => timeMs));
   const own = later.filter(({ timeMs }) => timeMs - firstMs < clockStepMsMin);
   return Math.min(givenMs - Math.max(0, ...own.map(({ stepMs }) => stepMs)), firstMs);
