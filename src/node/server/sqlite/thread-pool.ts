@@ -3,7 +3,7 @@
  * another thread, so that one hanging file blocks only its own copy. Calls without an order also
  * leave a thread whose call is only slow. If busy copies have taken all threads with long calls,
  * the other copies get a reserved thread. A long call there is interrupted, and repeated in a usual
- * one.
+ * one. The reserved thread goes to the copies with short calls, whichever copy had it first.
  */
 import { spareThreadsCountMax, threadCheckMs, youngMibs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";
@@ -31,6 +31,8 @@ export interface PoolOptions {
   readonly youngMib?: number;
   /** Limit of the rest of each heap. Default: that of V8. */
   readonly oldMib?: number;
+  /** For simulations. */
+  readonly workerClass?: ThreadDeps["workerClass"];
   /** For all threads of the pool together. */
   readonly connectionsCountMax: () => number;
   /** Called when a thread has closed a database to stay within its limits. */
@@ -123,6 +125,7 @@ export class ThreadPool {
     const deps: ThreadDeps = {
       youngMib,
       oldMib: this.#options.oldMib,
+      workerClass: this.#options.workerClass,
       usage: this.#usage,
       onInterrupted: (job) => {
         this.#dispatch({ ...job, wasInterrupted: true });
@@ -194,7 +197,11 @@ export class ThreadPool {
     const isThere = this.#reserved !== undefined && this.#assigned.get(path) === this.#reserved;
     const mayStay = isThere && this.#reserved?.hasSiblingOf(job) === false;
     if (mayStay && performance.now() < this.#longCallMs + reservedStayMs) return true;
-    return this.#usual.every((thread) => thread.isTakenFrom(job));
+    const isTaken = (thread: Thread): boolean => thread.isTakenFrom(job);
+    if (this.#reserved === undefined) return this.#usual.every(isTaken);
+    // The usual threads have a low priority now, which can make the calls of this copy slow, too.
+    const isBusy = (thread: Thread): boolean => thread.isSlow || isTaken(thread);
+    return this.#threads.some(isTaken) && this.#usual.every(isBusy);
   }
 
   /** The long calls get the new thread, because its start and its empty caches delay each call. */

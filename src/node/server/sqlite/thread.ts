@@ -36,6 +36,7 @@ export interface ThreadDeps {
   readonly usage: ThreadUsage;
   readonly youngMib: number;
   readonly oldMib?: number | undefined;
+  readonly workerClass?: typeof Worker | undefined;
 }
 
 function areSiblings({ searchId, path }: Job, other: Job | undefined): boolean {
@@ -219,12 +220,12 @@ export class Thread {
     this.#shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
     this.#shared[sharedSlots.interruptedCall] = -1;
     this.#nextNumber = 0;
-    const { youngMib, oldMib } = this.#deps;
+    const { youngMib, oldMib, workerClass = Worker } = this.#deps;
     const resourceLimits = {
       maxYoungGenerationSizeMb: youngMib,
       ...(oldMib !== undefined && { maxOldGenerationSizeMb: oldMib }),
     };
-    const worker = new Worker(url, { ...options, resourceLimits, workerData: this.#shared });
+    const worker = new workerClass(url, { ...options, resourceLimits, workerData: this.#shared });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {
       this.#onReply(reply);

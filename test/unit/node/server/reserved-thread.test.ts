@@ -1,0 +1,93 @@
+/** The pool of search threads in simulated time, on cores that other work keeps busy. */
+import { EventEmitter } from "node:events";
+import type { Worker } from "node:worker_threads";
+
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+
+import { type SentCall, sharedSlots } from "../../../../src/node/server/sqlite/calls.js";
+import { ThreadPool } from "../../../../src/node/server/sqlite/thread-pool.js";
+
+/** The argument of a call is its processor time. With a low priority, it takes five times as long. */
+class SimulatedWorker extends EventEmitter {
+  readonly #shared: Int32Array;
+  #served = Promise.resolve();
+
+  constructor(_: unknown, { workerData }: { workerData: Int32Array }) {
+    super();
+    this.#shared = workerData;
+  }
+
+  ref(): void {}
+  unref(): void {}
+
+  postMessage(calls: readonly SentCall[]): void {
+    for (const call of calls) this.#served = this.#served.then(() => this.#serve(call));
+  }
+
+  async #serve({ number, niceness, rest }: SentCall): Promise<void> {
+    const shared = this.#shared;
+    if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number)
+      return;
+    const endMs = performance.now() + Number(rest[0]) * (niceness > 0 ? 5 : 1);
+    const isInterrupted = (): boolean => shared[sharedSlots.interruptedCall] === number;
+    while (performance.now() < endMs && !isInterrupted()) await sleep(5);
+    this.emit("message", { result: undefined, isInterrupted: isInterrupted() });
+  }
+}
+
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+const changeMs = 3000;
+const runMs = 16_000;
+const beginnings = {
+  "both copies are fast": { quietMs: 20, neighbourMs: 5 },
+  "the neighbour is slow": { quietMs: 20, neighbourMs: 3000 },
+  "the quiet copy is slow": { quietMs: 2000, neighbourMs: 5 },
+};
+const cases = Object.entries(beginnings).flatMap(([title, beginning]) =>
+  [1, 2, 3, 4].map((clientsCount) => [clientsCount, title, beginning] as const),
+);
+
+it.each(cases)(
+  "a quiet copy keeps up beside %i clients with slow searches, if at first %s",
+  async (clientsCount, _, { quietMs, neighbourMs }) => {
+    const pool = new ThreadPool({
+      threadsCount: 2,
+      isOrdered: false,
+      hasReserve: true,
+      workerClass: SimulatedWorker as unknown as typeof Worker,
+      connectionsCountMax: () => 10,
+      onClosed: () => undefined,
+    });
+    const search = (path: string, costMs: number): Promise<unknown> =>
+      pool.call({ name: "search", path, rest: [costMs] });
+    const startMs = performance.now();
+    const runNeighbour = async (): Promise<void> => {
+      await sleep(200);
+      for (let atMs = 0; atMs < runMs; atMs = performance.now() - startMs)
+        await search("neighbour", atMs < changeMs ? neighbourMs : 3000);
+    };
+    const running: Promise<unknown>[] = Array.from({ length: clientsCount }, runNeighbour);
+    let waitingCount = 0;
+    const lateCounts: number[] = [];
+    for (let step = 0; 40 * step < runMs; step++) {
+      waitingCount++;
+      running.push(search("quiet", step < 2 ? quietMs : 20).then(() => waitingCount--));
+      await vi.advanceTimersByTimeAsync(40);
+      if (40 * step > runMs / 2) lateCounts.push(waitingCount);
+    }
+    expect(Math.max(...lateCounts)).toBeLessThanOrEqual(5);
+    // No call is lost when it changes its thread.
+    await vi.advanceTimersByTimeAsync(clientsCount * 5 * 3000);
+    await Promise.all(running);
+  },
+);
