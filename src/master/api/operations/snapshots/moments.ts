@@ -44,7 +44,8 @@ export function coverageWarnings(
   if (untilMs >= (moment === "latest" ? requestedAtMs - clockSkewMs : moment)) return [];
   const until = timeText(untilMs);
   if (possibleUntilMs >= (moment === "latest" ? Infinity : moment)) {
-    if (untilMs === 0) return [`[${index}] can lack writes, because a clock was wrong`];
+    if (untilMs === 0)
+      return [`[${index}] can lack writes if a clock was wrong; check its newest documents`];
     const doubt = "later ones can be missing if they were not uploaded, or if a clock was wrong";
     return [`[${index}] gets all writes until ${until}; ${doubt}`];
   }

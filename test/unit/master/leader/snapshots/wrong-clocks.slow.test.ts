@@ -48,7 +48,7 @@ it("a later snapshot on a leader that is behind keeps a replaced chain restorabl
   await site.protect();
   expect(await site.restore(moment, ["books"])).toEqual({
     counts: { books: 1 },
-    warnings: ["[books] can lack writes, because a clock was wrong"],
+    warnings: ["[books] can lack writes if a clock was wrong; check its newest documents"],
   });
 });
 
