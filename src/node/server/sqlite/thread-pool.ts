@@ -3,7 +3,7 @@
  * another thread, so that one hanging file blocks only its own copy. Calls without an order also
  * leave a thread whose call is only slow. If busy copies have taken all threads with long calls,
  * the other copies get a reserved thread. A long call there is interrupted, and repeated in a usual
- * one. The reserved thread goes to the copies with short calls, whichever copy had it first.
+ * one.
  */
 import { spareThreadsCountMax, threadCheckMs, youngMibs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";
@@ -31,7 +31,7 @@ export interface PoolOptions {
   readonly youngMib?: number;
   /** Limit of the rest of each heap. Default: that of V8. */
   readonly oldMib?: number;
-  /** For simulations. */
+  /** Default: the class Worker of Node.js. A simulation replaces it. */
   readonly workerClass?: ThreadDeps["workerClass"];
   /** For all threads of the pool together. */
   readonly connectionsCountMax: () => number;
@@ -197,11 +197,13 @@ export class ThreadPool {
     const isThere = this.#reserved !== undefined && this.#assigned.get(path) === this.#reserved;
     const mayStay = isThere && this.#reserved?.hasSiblingOf(job) === false;
     if (mayStay && performance.now() < this.#longCallMs + reservedStayMs) return true;
-    const isTaken = (thread: Thread): boolean => thread.isTakenFrom(job);
-    if (this.#reserved === undefined) return this.#usual.every(isTaken);
-    // The usual threads have a low priority now, which can make the calls of this copy slow, too.
-    const isBusy = (thread: Thread): boolean => thread.isSlow || isTaken(thread);
-    return this.#threads.some(isTaken) && this.#usual.every(isBusy);
+    // The low priority of the usual threads can make short calls slow. Their copy then replaces
+    // a call in the reserved thread that is much longer, and that no other copy has interrupted.
+    const isUninterrupted = (this.#reserved?.runningMs ?? 0) > 2 * reservedCallMsMax;
+    const mayReplace = isUninterrupted && this.#reserved?.isTakenFrom(job) === true;
+    return this.#usual.every(
+      (thread) => thread.isTakenFrom(job) || (mayReplace && thread.isSlowFor(path)),
+    );
   }
 
   /** The long calls get the new thread, because its start and its empty caches delay each call. */

@@ -77,6 +77,11 @@ export class Thread {
     return this.runningMs > slowCallMs;
   }
 
+  /** True if the running call is slow, and belongs to this database. */
+  isSlowFor(path: string): boolean {
+    return this.isSlow && this.#sent[0]?.path === path;
+  }
+
   /** True if a call waits that another thread could run. */
   get hasWaitingWork(): boolean {
     return this.someWaiting(() => true);

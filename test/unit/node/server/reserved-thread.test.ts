@@ -46,6 +46,18 @@ function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
+function searchInNewPool(): (path: string, costMs: number) => Promise<unknown> {
+  const pool = new ThreadPool({
+    threadsCount: 2,
+    isOrdered: false,
+    hasReserve: true,
+    workerClass: SimulatedWorker as unknown as typeof Worker,
+    connectionsCountMax: () => 10,
+    onClosed: () => undefined,
+  });
+  return (path, costMs) => pool.call({ name: "search", path, rest: [costMs] });
+}
+
 const changeMs = 3000;
 const runMs = 16_000;
 const beginnings = {
@@ -60,16 +72,7 @@ const cases = Object.entries(beginnings).flatMap(([title, beginning]) =>
 it.each(cases)(
   "a quiet copy keeps up beside %i clients with slow searches, if at first %s",
   async (clientsCount, _, { quietMs, neighbourMs }) => {
-    const pool = new ThreadPool({
-      threadsCount: 2,
-      isOrdered: false,
-      hasReserve: true,
-      workerClass: SimulatedWorker as unknown as typeof Worker,
-      connectionsCountMax: () => 10,
-      onClosed: () => undefined,
-    });
-    const search = (path: string, costMs: number): Promise<unknown> =>
-      pool.call({ name: "search", path, rest: [costMs] });
+    const search = searchInNewPool();
     const startMs = performance.now();
     const runNeighbour = async (): Promise<void> => {
       await sleep(200);
@@ -91,3 +94,26 @@ it.each(cases)(
     await Promise.all(running);
   },
 );
+
+it.each([60, 100])("calls of %i ms do not join a quiet copy in its thread", async (costMs) => {
+  const search = searchInNewPool();
+  const endMs = performance.now() + runMs;
+  const repeat = async (path: string, ms: number, afterMs: number): Promise<void> => {
+    await sleep(afterMs);
+    while (performance.now() < endMs) await search(path, ms);
+  };
+  const running = [0, 0, 0].map(() => repeat("medium", costMs, 0));
+  running.push(repeat("slow", 3000, 1000));
+  const timesMs: number[] = [];
+  const timeSearch = async (startMs: number): Promise<void> => {
+    await search("quiet", 5);
+    timesMs.push(performance.now() - startMs);
+  };
+  while (performance.now() < endMs) {
+    running.push(timeSearch(performance.now()));
+    await vi.advanceTimersByTimeAsync(50);
+  }
+  await vi.advanceTimersByTimeAsync(runMs);
+  await Promise.all(running);
+  expect(timesMs.toSorted((one, other) => one - other)[timesMs.length / 2]).toBeLessThan(20);
+});
