@@ -10,6 +10,5 @@ export const reservedCallMsMax = 120;
 export const reservedStayMs = 10_000;
 /** The time that a copy has spent in the threads counts half after this time. */
 export const usageHalfLifeMs = 2000;
-/** On busy processors, rebuilds and the threads with long searches yield to the other threads. */
-export const longCallsNiceness = 7;
+/** On busy processors, rebuilds and checks yield to the other threads. */
 export const backgroundNiceness = 7;

@@ -7,13 +7,7 @@
  */
 import { spareThreadsCountMax, threadCheckMs, youngMibs } from "../limits.js";
 import type { Call, Reply } from "./calls.js";
-import {
-  longCallMs,
-  longCallsNiceness,
-  reservedCallMsMax,
-  reservedStayMs,
-  slowCallMs,
-} from "./limits.js";
+import { longCallMs, reservedCallMsMax, reservedStayMs, slowCallMs } from "./limits.js";
 import { type Job, Thread, type ThreadDeps } from "./thread.js";
 import { ThreadUsage } from "./thread-usage.js";
 
@@ -123,6 +117,7 @@ export class ThreadPool {
       youngMib = youngMibs.usual,
     } = this.#options;
     const deps: ThreadDeps = {
+      niceness,
       youngMib,
       oldMib: this.#options.oldMib,
       workerClass: this.#options.workerClass,
@@ -140,7 +135,6 @@ export class ThreadPool {
       },
     };
     const thread = new Thread(deps);
-    thread.niceness = niceness;
     this.#threads.push(thread);
     return thread;
   }
@@ -197,13 +191,7 @@ export class ThreadPool {
     const isThere = this.#reserved !== undefined && this.#assigned.get(path) === this.#reserved;
     const mayStay = isThere && this.#reserved?.hasSiblingOf(job) === false;
     if (mayStay && performance.now() < this.#longCallMs + reservedStayMs) return true;
-    // The low priority of the usual threads can make short calls slow. Their copy then replaces
-    // a call in the reserved thread that is much longer, and that no other copy has interrupted.
-    const isUninterrupted = (this.#reserved?.runningMs ?? 0) > 2 * reservedCallMsMax;
-    const mayReplace = isUninterrupted && this.#reserved?.isTakenFrom(job) === true;
-    return this.#usual.every(
-      (thread) => thread.isTakenFrom(job) || (mayReplace && thread.isSlowFor(path)),
-    );
+    return this.#usual.every((thread) => thread.isTakenFrom(job));
   }
 
   /** The long calls get the new thread, because its start and its empty caches delay each call. */
@@ -212,7 +200,6 @@ export class ThreadPool {
     this.#reserved = thread;
     this.#longCallMs = performance.now();
     for (const [path, last] of this.#assigned) if (last === thread) this.#assigned.delete(path);
-    for (const usual of this.#usual) usual.niceness = longCallsNiceness;
     return thread;
   }
 

@@ -34,6 +34,8 @@ export interface ThreadDeps {
   /** The listener must repeat the call. */
   readonly onInterrupted: (job: Job) => void;
   readonly usage: ThreadUsage;
+  /** A higher value leaves more of a busy processor to the other threads. */
+  readonly niceness: number;
   readonly youngMib: number;
   readonly oldMib?: number | undefined;
   readonly workerClass?: typeof Worker | undefined;
@@ -46,8 +48,6 @@ function areSiblings({ searchId, path }: Job, other: Job | undefined): boolean {
 export class Thread {
   /** True if a call has made no progress between the last two checks. */
   isStalled = false;
-  /** A higher value leaves more of a busy processor to the other threads. It must not fall. */
-  niceness = 0;
   readonly #deps: ThreadDeps;
   #worker: Worker | undefined;
   #shared: Int32Array = new Int32Array();
@@ -75,11 +75,6 @@ export class Thread {
 
   get isSlow(): boolean {
     return this.runningMs > slowCallMs;
-  }
-
-  /** True if the running call is slow, and belongs to this database. */
-  isSlowFor(path: string): boolean {
-    return this.isSlow && this.#sent[0]?.path === path;
   }
 
   /** True if a call waits that another thread could run. */
@@ -170,7 +165,7 @@ export class Thread {
       const worker = (this.#worker ??= this.#start());
       const { name, path } = job;
       const connectionsCountMax = this.#deps.connectionsCountMax();
-      const [number, { niceness }] = [this.#nextNumber, this];
+      const [number, { niceness }] = [this.#nextNumber, this.#deps];
       const rest = job.rest.map(withoutPool);
       this.#post(worker, { name, path, rest, number, connectionsCountMax, niceness });
       worker.ref();

@@ -46,7 +46,7 @@ function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-function searchInNewPool(): (path: string, costMs: number) => Promise<unknown> {
+function searchInNewPool(): (path: string, costMs: number, searchId?: number) => Promise<unknown> {
   const pool = new ThreadPool({
     threadsCount: 2,
     isOrdered: false,
@@ -55,7 +55,7 @@ function searchInNewPool(): (path: string, costMs: number) => Promise<unknown> {
     connectionsCountMax: () => 10,
     onClosed: () => undefined,
   });
-  return (path, costMs) => pool.call({ name: "search", path, rest: [costMs] });
+  return (path, costMs, searchId) => pool.call({ name: "search", path, rest: [costMs], searchId });
 }
 
 const changeMs = 3000;
@@ -91,6 +91,41 @@ it.each(cases)(
     expect(Math.max(...lateCounts)).toBeLessThanOrEqual(5);
     // No call is lost when it changes its thread.
     await vi.advanceTimersByTimeAsync(clientsCount * 5 * 3000);
+    await Promise.all(running);
+  },
+);
+
+it.each([
+  { shardsCount: 1, neighbourMs: 150 },
+  { shardsCount: 1, neighbourMs: 230 },
+  { shardsCount: 2, neighbourMs: 230 },
+  { shardsCount: 2, neighbourMs: 3000 },
+  { shardsCount: 3, neighbourMs: 3000 },
+])(
+  "$shardsCount quiet shards keep up after a slow start, beside searches of $neighbourMs ms",
+  async ({ shardsCount, neighbourMs }) => {
+    const search = searchInNewPool();
+    const endMs = performance.now() + 2 * runMs;
+    const runNeighbour = async (): Promise<void> => {
+      await sleep(200);
+      for (let step = 0; step < 500; step++) await search("neighbour", 5);
+      while (performance.now() < endMs) await search("neighbour", neighbourMs);
+    };
+    const running: Promise<unknown>[] = [runNeighbour()];
+    let waitingCount = 0;
+    const lateCounts: number[] = [];
+    for (let step = 0; performance.now() < endMs; step++) {
+      const costMs = step * shardsCount < 2 ? 2000 : 20 / shardsCount;
+      const calls = Array.from({ length: shardsCount }, (_, shard) =>
+        search(`quiet-${shard}`, costMs, step),
+      );
+      waitingCount++;
+      running.push(Promise.all(calls).then(() => waitingCount--));
+      await vi.advanceTimersByTimeAsync(40);
+      if (40 * step > runMs) lateCounts.push(waitingCount);
+    }
+    expect(Math.max(...lateCounts)).toBeLessThanOrEqual(5);
+    await vi.advanceTimersByTimeAsync(runMs);
     await Promise.all(running);
   },
 );
