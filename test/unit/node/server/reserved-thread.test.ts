@@ -46,17 +46,31 @@ function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-function searchInNewPool(): (path: string, costMs: number, searchId?: number) => Promise<unknown> {
+function searchInNewPool(
+  niceness?: number,
+): (path: string, costMs: number, searchId?: number) => Promise<unknown> {
   const pool = new ThreadPool({
     threadsCount: 2,
     isOrdered: false,
     hasReserve: true,
+    ...(niceness !== undefined && { niceness }),
     workerClass: SimulatedWorker as unknown as typeof Worker,
     connectionsCountMax: () => 10,
     onClosed: () => undefined,
   });
   return (path, costMs, searchId) => pool.call({ name: "search", path, rest: [costMs], searchId });
 }
+
+it.each([
+  { niceness: undefined, expectedMs: 100 },
+  { niceness: 7, expectedMs: 500 },
+])("each thread gets the niceness $niceness of its pool", async ({ niceness, expectedMs }) => {
+  const search = searchInNewPool(niceness);
+  const startMs = performance.now();
+  const ends = ["one", "other"].map((path) => search(path, 100).then(() => performance.now()));
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await Promise.all(ends)).toEqual([startMs + expectedMs, startMs + expectedMs]);
+});
 
 const changeMs = 3000;
 const runMs = 16_000;
@@ -102,7 +116,7 @@ it.each([
   { shardsCount: 2, neighbourMs: 3000 },
   { shardsCount: 3, neighbourMs: 3000 },
 ])(
-  "$shardsCount quiet shards keep up after a slow start, beside searches of $neighbourMs ms",
+  "a quiet index recovers beside searches of $neighbourMs ms (shards: $shardsCount)",
   async ({ shardsCount, neighbourMs }) => {
     const search = searchInNewPool();
     const endMs = performance.now() + 2 * runMs;
