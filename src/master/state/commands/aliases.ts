@@ -276,9 +276,11 @@ export function newAliasesConflict(
   index: NamedAliases,
   changed?: NamedAliases,
 ): Rejection | undefined {
+  const names = Object.keys(index.aliases);
+  if (names.length === 0) return undefined;
   const plan: Plan = new Map([[index.name, aliasesOf(index)]]);
   if (changed !== undefined) plan.set(changed.name, aliasesOf(changed));
-  return firstProblem(plannedUses(plan, Object.keys(index.aliases)), ([alias, planned]) =>
+  return firstProblem(plannedUses(plan, names), ([alias, planned]) =>
     crossIndexProblem(before, plan, alias, planned),
   );
 }

@@ -100,6 +100,8 @@ interface TierNodes {
  * each version of `state.nodes`, because each creation of an index reads it several times.
  */
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
+/** Shared by all callers, so none may change it. */
+const emptyTier = newTier();
 
 /**
  * Returns the nodes of the tier that the index uses. This is the first of its preferred tiers with
@@ -112,7 +114,7 @@ function nodesOfIndexTier(state: ReplicasBasis, index: KindSubject): TierNodes {
   const tiers = indexAllocationSettings(index.settings).tiers.map(ofTier);
   if (tiers.length === 0) return ofTier("");
   const inUse = tiers.find((tier) => tier.nodes.some((node) => node.status === "healthy"));
-  return inUse ?? tiers.find((tier) => tier.nodes.length > 0) ?? newTier();
+  return inUse ?? tiers.find((tier) => tier.nodes.length > 0) ?? emptyTier;
 }
 
 function tierKey(engineKind: string | undefined, tier: string): string {
@@ -122,7 +124,7 @@ function tierKey(engineKind: string | undefined, tier: string): string {
 function nodesOfTier(nodes: ClusterState["nodes"], key: string): TierNodes {
   const tiers = tiersOf.get(nodes) ?? groupByTier(nodes);
   tiersOf.set(nodes, tiers);
-  return tiers.get(key) ?? newTier();
+  return tiers.get(key) ?? emptyTier;
 }
 
 function groupByTier(nodes: ClusterState["nodes"]): ReadonlyMap<string, TierNodes> {
