@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { runningTasksCountMax } from "../../src/node/server/changes/limits.js";
 import type { ChangeResponse } from "../../src/node/server/changes/query-change.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { bulk, holderOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { type JsonResponse, send, untilReady } from "../support/node/http-requests.js";
 import { ProcessCluster, type StartedNode } from "../support/process-cluster.js";
@@ -95,6 +96,29 @@ it("changes by query work on a data stream, and a copy follows its rollover", as
   expect(await idsIn("events")).toEqual(ids.filter((_, n) => n % 2 === 0));
   await call("DELETE /_data_stream/events");
 });
+
+it.each(["reindex", "update_by_query", "delete_by_query"])(
+  "_%s with a pattern finds an index that a master has just undeleted",
+  async (kind) => {
+    const endpoint = ["--endpoint", cluster.grpcAddress(0)];
+    // In about half of the rounds, the request arrives before the new state.
+    for (let round = 0; round < 8; round++) {
+      const name = `${kind}-${round}`;
+      await call(`POST /${name}/_doc`, { round });
+      await call(`DELETE /${name}`);
+      const undelete = ["index", "undelete", name, "--as", `${name}.old`];
+      expect(await runAdminInProcess(...endpoint, ...undelete)).toMatchObject({ code: 0 });
+      const response = await (kind === "reindex"
+        ? call("POST /_reindex", { source: { index: `${name}.*` }, dest: { index: "undeleted" } })
+        : call(`POST /${name}.*/_${kind}`, all));
+      expect(response, JSON.stringify(response.body)).toMatchObject({
+        status: 200,
+        body: { total: 1, failures: [] },
+      });
+      await call(`DELETE /${name}.old`);
+    }
+  },
+);
 
 describe("changes by query", () => {
   beforeAll(() => fill("books"));

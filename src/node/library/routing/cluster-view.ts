@@ -60,6 +60,15 @@ export interface IndexVersions {
 
 export type IndexVersion = Pick<IndexView, "name" | "uuid" | "version" | "format">;
 
+/** A copy keeps the former name of a renamed index until an order of the leader arrives. */
+export function indexOfCopy<Index extends Pick<IndexView, "uuid">>(
+  indices: ReadonlyMap<string, Index>,
+  { name, uuid }: Pick<IndexView, "name" | "uuid">,
+): Index | undefined {
+  const named = indices.get(name);
+  return named?.uuid === uuid ? named : indices.values().find((index) => index.uuid === uuid);
+}
+
 /** Returns the index of a copy if that index has disk format 2. */
 export function switchedIndexOf(
   { indices }: IndexVersions,

@@ -8,6 +8,7 @@ import { CallError } from "../call-error.js";
 import type { ReplicationCalls, Target } from "../replication/messages.js";
 import type { StoredCopies } from "../replication/stored-copies.js";
 import { refusalOf } from "../replication/write-queue.js";
+import { indexOfCopy } from "./cluster-view.js";
 import { oldStateText } from "./routing.js";
 import type { StateWatch } from "./state-watch.js";
 
@@ -18,9 +19,11 @@ export function withCurrentIndex(
 ): ReplicationCalls {
   const isCurrent = async (target: Target | null): Promise<boolean> => {
     const record = target && copies.find(target.index_uuid, target.shard_id)?.record;
-    const index = record && watch.view.indices.get(record.indexName);
+    const index =
+      record &&
+      indexOfCopy(watch.view.indices, { name: record.indexName, uuid: target.index_uuid });
     // Without the index in its cluster state, the node has no old mapping of it.
-    if (!target || index?.uuid !== target.index_uuid) return true;
+    if (!target || !index) return true;
     const { index_version: version } = target;
     if (version === undefined) return watch.untilCurrent();
     return index.version >= version || (!watch.isOld && watch.awaitVersion(version));

@@ -139,6 +139,15 @@ export class IndexNames {
     });
   }
 
+  /**
+   * Like {@link forSearch}, but all nodes first get the newest state of the masters. Otherwise, a
+   * change by query could report success although its pattern or alias has missed a new index.
+   */
+  async forChange(expression: string, query: Query): Promise<SearchedIndex[]> {
+    await this.#node.barrier.onAllNodes();
+    return this.forSearch(expression, query);
+  }
+
   /** Returns open indices, for requests that read no documents. */
   async select(expression: string, query: Query): Promise<IndexView[]> {
     return (await this.#resolve(expression, query)).map(({ index }) => index);

@@ -95,29 +95,32 @@ it("a version that does not exist blocks a node only until a master has responde
   expect(await node.outcomeOf(node.names.forRead("books"))).toMatchObject({ name: "books" });
 });
 
-it("a primary with an old state serves only requests that know no newer index", async () => {
-  const node = new Node();
-  const newer = await node.missChange();
-  const { uuid, version = 0 } = node.watch.view.find("books") ?? {};
-  const served = (): Promise<object> => Promise.resolve({ refusal: "REFUSAL_NONE" });
-  const copies = { find: () => ({ record: { indexName: "books" } }) };
-  const calls = withCurrentIndex(
-    { Write: served, Search: served } as never,
-    node.watch,
-    copies as never,
-  );
-  const outcomesFor = async (given: number | undefined): Promise<unknown[]> => {
-    const request = { target: { index_uuid: uuid, index_version: given } } as never;
-    return [
-      await node.outcomeOf(calls.Write(request)),
-      await node.outcomeOf(calls.Search(request)),
-    ];
-  };
-  const rejected = [{ refusal: "REFUSAL_NOT_PRIMARY" }, isOld];
-  expect(await outcomesFor(newer)).toMatchObject(rejected);
-  expect(await outcomesFor(undefined)).toMatchObject(rejected);
-  expect(await outcomesFor(version)).toEqual([await served(), await served()]);
-});
+it.each(["books", "former"])(
+  "a primary of %s with an old state serves only requests that know no newer index",
+  async (indexName) => {
+    const node = new Node();
+    const newer = await node.missChange();
+    const { uuid, version = 0 } = node.watch.view.find("books") ?? {};
+    const served = (): Promise<object> => Promise.resolve({ refusal: "REFUSAL_NONE" });
+    const copies = { find: () => ({ record: { indexName } }) };
+    const calls = withCurrentIndex(
+      { Write: served, Search: served } as never,
+      node.watch,
+      copies as never,
+    );
+    const outcomesFor = async (given: number | undefined): Promise<unknown[]> => {
+      const request = { target: { index_uuid: uuid, index_version: given } } as never;
+      return [
+        await node.outcomeOf(calls.Write(request)),
+        await node.outcomeOf(calls.Search(request)),
+      ];
+    };
+    const rejected = [{ refusal: "REFUSAL_NOT_PRIMARY" }, isOld];
+    expect(await outcomesFor(newer)).toMatchObject(rejected);
+    expect(await outcomesFor(undefined)).toMatchObject(rejected);
+    expect(await outcomesFor(version)).toEqual([await served(), await served()]);
+  },
+);
 
 it("a write is acknowledged only after all nodes know its index", async () => {
   const node = new Node();

@@ -49,6 +49,24 @@ it("a data node takes the mapping of a new index from its copy while masters are
   });
 });
 
+it("a copy gets its mapping before it learns the new name of its index", async () => {
+  const view = new ClusterView();
+  const { serialize, deserialize } = messages.ClusterStateChange;
+  const indices = [
+    { index_name: "former", index_uuid: "successor", version: 4, disk_format: 1 },
+    { index_name: "renamed", index_uuid: "u", version: 4, disk_format: 2 },
+  ];
+  view.apply([deserialize(serialize({ indices }))], false);
+  const copies = { storedIndex: () => Promise.resolve({ version: 4, mapping_json: "{}" }) };
+  const barrier = { onThisNode: () => Promise.resolve() };
+  const mappings = new Mappings({ view, copies, barrier } as never);
+  for (const name of ["former", "unused"])
+    expect(await mappings.of({ name, uuid: "u" })).toMatchObject({ format: 2 });
+  await expect(mappings.of({ name: "renamed", uuid: "deleted" })).rejects.toThrow(
+    "index [renamed] is not in the cluster state",
+  );
+});
+
 it.each([1, 2])(
   "a copy of a new index waits once for its format, which the masters have as %i",
   async (format) => {
