@@ -50,8 +50,8 @@ export class Mappings {
   /** Returns a mapping with at least the declared fields in this node's cluster state. */
   async of({ name, uuid }: IndexIdentity): Promise<IndexRules> {
     const { view, barrier } = this.#node;
-    const known = view.indices.get(name);
-    if (known?.uuid !== uuid) await barrier.onThisNode();
+    const known = indexOfCopy(view.indices, { name, uuid });
+    if (known === undefined) await barrier.onThisNode();
     else if (known.format === 1) await this.#checkFormat(known);
     const index = indexOfCopy(view.indices, { name, uuid });
     if (index === undefined) throw new Error(`index [${name}] is not in the cluster state`);

@@ -50,7 +50,7 @@ async function respond(
   const started = Promise.withResolvers<undefined>();
   const change = new QueryChange(deps, {
     ...options,
-    indices: await deps.names.forChange(options.expression, query),
+    indices: await deps.names.forChange(options.expression, query, deps.clock),
     owner: ownerOf(caller),
     heldBytes,
     create,

@@ -10,11 +10,14 @@ import {
 } from "../../../common/rest/index-expressions.js";
 import { flagOf, type Query } from "../../../common/rest/parameters.js";
 import { assertDefined } from "../../../common/base/assert.js";
+import type { Clock } from "../../../common/base/clock.js";
 import { MasterError } from "../../../common/base/errors.js";
 import { runToEnd } from "../../../common/base/steps.js";
+import { within } from "../../../common/host/pause.js";
 import type { AssembledNode } from "../../library/assembly.js";
 import type { ClusterView, IndexView } from "../../library/routing/cluster-view.js";
 import { oldStateText } from "../../library/routing/routing.js";
+import { masterCallMs } from "../limits.js";
 import { closedIndex, unsupported } from "./errors.js";
 import { autoCreationKey, requireAutoCreation } from "../../../common/rest/auto-creation.js";
 import type { IndexLimit } from "../../../common/security/access/index-limit.js";
@@ -143,8 +146,8 @@ export class IndexNames {
    * Like {@link forSearch}, but all nodes first get the newest state of the masters. Otherwise, a
    * change by query could report success although its pattern or alias has missed a new index.
    */
-  async forChange(expression: string, query: Query): Promise<SearchedIndex[]> {
-    await this.#node.barrier.onAllNodes();
+  async forChange(expression: string, query: Query, clock: Clock): Promise<SearchedIndex[]> {
+    await within(clock, masterCallMs, this.#node.barrier.onAllNodes());
     return this.forSearch(expression, query);
   }
 

@@ -7,6 +7,7 @@ import { catchUpMsMax, leaderLagMsMax } from "../../../../src/node/library/repli
 import { withCurrentIndex } from "../../../../src/node/library/routing/current-index.js";
 import { StateBarrier } from "../../../../src/node/library/routing/state-barrier.js";
 import { StateWatch, type Watch } from "../../../../src/node/library/routing/state-watch.js";
+import { masterCallMs } from "../../../../src/node/server/limits.js";
 import { IndexNames } from "../../../../src/node/server/requests/index-names.js";
 import { applyWrites } from "../../../../src/node/server/requests/writes.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
@@ -121,6 +122,19 @@ it.each(["books", "former"])(
     expect(await outcomesFor(version)).toEqual([await served(), await served()]);
   },
 );
+
+it("a change by query starts after a limited time if the masters hang", async () => {
+  const { clock, watch, barrier } = new Node();
+  await clock.advance(1000);
+  barrier.onAllNodes = () => Promise.withResolvers<undefined>().promise;
+  const found = new IndexNames({ view: watch.view, barrier }).forChange("b*", {}, clock);
+  const hasEnded = settledProbe(found);
+  await clock.advance(masterCallMs - 1);
+  expect(hasEnded()).toBe(false);
+  await clock.advance(1);
+  expect(hasEnded()).toBe(true);
+  expect(await found).toMatchObject([{ index: { name: "books" } }]);
+});
 
 it("a write is acknowledged only after all nodes know its index", async () => {
   const node = new Node();

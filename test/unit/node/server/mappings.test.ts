@@ -58,10 +58,12 @@ it("a copy gets its mapping before it learns the new name of its index", async (
   ];
   view.apply([deserialize(serialize({ indices }))], false);
   const copies = { storedIndex: () => Promise.resolve({ version: 4, mapping_json: "{}" }) };
-  const barrier = { onThisNode: () => Promise.resolve() };
+  let barriersCount = 0;
+  const barrier = { onThisNode: () => Promise.resolve(barriersCount++) };
   const mappings = new Mappings({ view, copies, barrier } as never);
   for (const name of ["former", "unused"])
     expect(await mappings.of({ name, uuid: "u" })).toMatchObject({ format: 2 });
+  expect(barriersCount).toBe(0);
   await expect(mappings.of({ name: "renamed", uuid: "deleted" })).rejects.toThrow(
     "index [renamed] is not in the cluster state",
   );
