@@ -25,6 +25,10 @@ export interface SentCall extends Call {
   readonly number: number;
   /** The share of this thread in the open databases of the node. */
   readonly connectionsCountMax: number;
+}
+
+export interface WorkerData {
+  readonly shared: Int32Array;
   /** Relative to the main thread. */
   readonly niceness: number;
 }

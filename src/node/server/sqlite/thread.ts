@@ -6,7 +6,14 @@ import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../../common/host/thread-program.js";
 import { largeTextLength, sentCallsCountMax } from "../limits.js";
-import { type Call, type Reply, type SentCall, sharedSlots, withoutPool } from "./calls.js";
+import {
+  type Call,
+  type Reply,
+  type SentCall,
+  sharedSlots,
+  withoutPool,
+  type WorkerData,
+} from "./calls.js";
 import { limitMainGarbage } from "./garbage.js";
 import { longCallMs, slowCallMs } from "./limits.js";
 import { type Activity, activityOf, isActive } from "./thread-activity.js";
@@ -165,9 +172,9 @@ export class Thread {
       const worker = (this.#worker ??= this.#start());
       const { name, path } = job;
       const connectionsCountMax = this.#deps.connectionsCountMax();
-      const [number, { niceness }] = [this.#nextNumber, this.#deps];
+      const number = this.#nextNumber;
       const rest = job.rest.map(withoutPool);
-      this.#post(worker, { name, path, rest, number, connectionsCountMax, niceness });
+      this.#post(worker, { name, path, rest, number, connectionsCountMax });
       worker.ref();
       this.#nextNumber = (this.#nextNumber + 1) | 0;
       if (this.#sent.length === 0) this.#callStartMs = performance.now();
@@ -220,12 +227,13 @@ export class Thread {
     this.#shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
     this.#shared[sharedSlots.interruptedCall] = -1;
     this.#nextNumber = 0;
-    const { youngMib, oldMib, workerClass = Worker } = this.#deps;
+    const { niceness, youngMib, oldMib, workerClass = Worker } = this.#deps;
     const resourceLimits = {
       maxYoungGenerationSizeMb: youngMib,
       ...(oldMib !== undefined && { maxOldGenerationSizeMb: oldMib }),
     };
-    const worker = new workerClass(url, { ...options, resourceLimits, workerData: this.#shared });
+    const workerData: WorkerData = { shared: this.#shared, niceness };
+    const worker = new workerClass(url, { ...options, resourceLimits, workerData });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {
       this.#onReply(reply);

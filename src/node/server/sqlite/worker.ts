@@ -1,6 +1,13 @@
 /** A thread that runs SQLite. It responds to each call before it reads the next one. */
 import { parentPort, workerData } from "node:worker_threads";
-import { type Call, movableIn, type Reply, type SentCall, sharedSlots } from "./calls.js";
+import {
+  type Call,
+  movableIn,
+  type Reply,
+  type SentCall,
+  sharedSlots,
+  type WorkerData,
+} from "./calls.js";
 import { failureOf } from "../database/failures.js";
 import { Interruption, watchForInterruption } from "../database/interruption.js";
 import { noteDamage } from "../database/notes.js";
@@ -19,16 +26,13 @@ function replyTo({ name, path, rest }: Call): Reply {
   }
 }
 
-const shared = workerData as Int32Array;
+const { shared, niceness } = workerData as WorkerData;
 Atomics.store(shared, sharedSlots.threadId, ownThreadId());
-
-let niceness = 0;
+lowerOwnPriority(niceness);
 
 function serve(call: SentCall): void {
   const { number, connectionsCountMax } = call;
   if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number) return;
-  lowerOwnPriority(call.niceness - niceness);
-  niceness = call.niceness;
   watchForInterruption(() => Atomics.load(shared, sharedSlots.interruptedCall) === number);
   const reply = replyTo(call);
   const surplusPaths = connections.trim(connectionsCountMax);

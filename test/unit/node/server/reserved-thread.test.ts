@@ -4,17 +4,21 @@ import type { Worker } from "node:worker_threads";
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 
-import { type SentCall, sharedSlots } from "../../../../src/node/server/sqlite/calls.js";
+import {
+  type SentCall,
+  sharedSlots,
+  type WorkerData,
+} from "../../../../src/node/server/sqlite/calls.js";
 import { ThreadPool } from "../../../../src/node/server/sqlite/thread-pool.js";
 
 /** The argument of a call is its processor time. With a low priority, it takes five times as long. */
 class SimulatedWorker extends EventEmitter {
-  readonly #shared: Int32Array;
+  readonly #data: WorkerData;
   #served = Promise.resolve();
 
-  constructor(_: unknown, { workerData }: { workerData: Int32Array }) {
+  constructor(_: unknown, { workerData }: { workerData: WorkerData }) {
     super();
-    this.#shared = workerData;
+    this.#data = workerData;
   }
 
   ref(): void {}
@@ -24,8 +28,8 @@ class SimulatedWorker extends EventEmitter {
     for (const call of calls) this.#served = this.#served.then(() => this.#serve(call));
   }
 
-  async #serve({ number, niceness, rest }: SentCall): Promise<void> {
-    const shared = this.#shared;
+  async #serve({ number, rest }: SentCall): Promise<void> {
+    const { shared, niceness } = this.#data;
     if (Atomics.compareExchange(shared, sharedSlots.nextCall, number, number + 1) !== number)
       return;
     const endMs = performance.now() + Number(rest[0]) * (niceness > 0 ? 5 : 1);
