@@ -112,6 +112,27 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     replace: ";",
     foundBy: "plain scan",
   },
+  {
+    name: "change-resolves-names-in-an-old-state",
+    file: "node/server/requests/index-names.ts",
+    find: "await within(clock, masterCallMs, this.#node.barrier.onAllNodes());",
+    replace: "",
+    foundBy: "undelete",
+  },
+  {
+    name: "change-waits-for-each-silent-master",
+    file: "node/server/requests/index-names.ts",
+    find: "within(clock, masterCallMs, this.#node.barrier.onAllNodes())",
+    replace: "this.#node.barrier.onAllNodes()",
+    foundBy: "deadline",
+  },
+  {
+    name: "copy-finds-its-index-only-by-name",
+    file: "node/library/routing/cluster-view.ts",
+    find: "indices.values().find((index) => index.uuid === uuid)",
+    replace: "undefined",
+    foundBy: "mapping",
+  },
 ];
 
 export const queryMutants: readonly Mutant[] = bugs.map((bug) => ({

@@ -202,7 +202,7 @@ export function runFault(scene: Scene, name: string, fault: () => Promise<unknow
   });
 }
 
-async function cut(scene: Scene, ways: readonly string[], ms: number): Promise<void> {
+export async function cut(scene: Scene, ways: readonly string[], ms: number): Promise<void> {
   for (const way of ways) scene.cluster.cuts.add(way);
   await scene.wait(ms);
   for (const way of ways) scene.cluster.cuts.delete(way);

@@ -38,10 +38,12 @@ import { countedIndex } from "./queries/fresh-counts.js";
 import { destination } from "./queries/observed-change.js";
 import { QueryClients, requiredOfQueries } from "./queries/query-clients.js";
 import { scrollDuringMoves } from "./queries/scroll-and-moves.js";
+import { requiredOfUndeletes, Undeletes } from "./queries/undeletes.js";
 import { limits } from "../../../src/master/placement/limits.js";
 
 const clientsCount = 4;
 const queryStormMs = 45_000;
+const undeleteStormMs = 25_000;
 const settleMsMax = 600_000;
 const disasterMsMax = 6_000_000;
 
@@ -71,6 +73,7 @@ export const documentsMode: SimMode = {
     ...requiredOfFormats,
     ...requiredOfEmptyCopies,
     ...requiredOfQueries,
+    ...requiredOfUndeletes,
   ],
   largeSeedsCount: 200,
 };
@@ -118,11 +121,25 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   await until(scene, "the disaster ends", () => hasEnded, disasterMsMax);
   await formats?.checkHealing();
   if (!findings.isFailed()) await runDrill(scene, "silentMaster", streamOf(seed, "masters"));
-  let outcome = scene.outcome(history.length);
-  if (outcome.violation === undefined && formats !== undefined)
-    outcome = joined(outcome, await simulateFirstWrites(seed, config), "first writes");
-  if (outcome.violation !== undefined || config.lastPhase === undefined) return outcome;
-  return joined(outcome, await simulateQueries(seed, config, steps), "queries");
+  return withPhases(scene.outcome(history.length), {
+    ...(formats && { "first writes": () => simulateFirstWrites(seed, config) }),
+    ...(config.lastPhase !== undefined && {
+      queries: () => simulateQueries(seed, config, steps),
+      undeletes: () => simulateUndeletes(seed, config, steps),
+    }),
+  });
+}
+
+/** Runs the phases in their order, until one has a violation. */
+async function withPhases(
+  first: Outcome,
+  phases: Readonly<Record<string, () => Promise<Outcome>>>,
+): Promise<Outcome> {
+  let outcome = first;
+  for (const [name, run] of Object.entries(phases)) {
+    if (outcome.violation === undefined) outcome = joined(outcome, await run(), name);
+  }
+  return outcome;
 }
 
 /** In a storm, few faults meet a copy without a store, so they get a new cluster. */
@@ -166,12 +183,31 @@ async function simulateQueries(
   return scene.outcome(history.length);
 }
 
+/** Repeats the first faults once more, while an operator undeletes indices with format 2. */
+async function simulateUndeletes(
+  seed: number,
+  drawn: DocumentsConfig,
+  steps: readonly Fault<string>[],
+): Promise<Outcome> {
+  const config = { ...drawn, stormMs: undeleteStormMs, requestEveryMs: 2000 };
+  const { scene } = await openScene(seed, config, "newCluster");
+  await scene.cluster.createIndex(destination, 2, 1);
+  await until(scene, "the destination starts", () => scene.cluster.isComplete(destination));
+  const history: History = [];
+  const clients = clientsOf(scene, seed, history);
+  const faults = steps.filter(({ atMs }) => atMs < undeleteStormMs);
+  await driveStorm(scene, clients, faults, new Undeletes(scene, seed));
+  await finish(scene, clients, history);
+  checkHistory(scene.findings, history);
+  return scene.outcome(history.length);
+}
+
 /** Advances the clock itself, because it does not run inside the simulated time. */
 function driveStorm(
   scene: Scene,
   clients: readonly Client[],
   steps: readonly Fault<string>[],
-  others: Formats | QueryClients | undefined,
+  others: Formats | QueryClients | Undeletes | undefined,
 ): Promise<void> {
   return runStorm(scene, {
     steps: steps.filter((step) => !isDisasterStep(step)),
@@ -186,7 +222,7 @@ function driveStorm(
 interface Participants {
   readonly scene: Scene;
   readonly clients: readonly Client[];
-  readonly others: Formats | QueryClients | undefined;
+  readonly others: Formats | QueryClients | Undeletes | undefined;
 }
 
 function beginStorm(

@@ -15,6 +15,7 @@ export class MasterFront implements MasterLink {
   roundTripMs = 2;
   /** Added to the duration of calls, but not of probes. */
   workMs = 0;
+  response = (): object => ({ acknowledged: true });
   callsCount = 0;
   probesCount = 0;
   /** The version from which each watch has started. */
@@ -61,7 +62,7 @@ export class MasterFront implements MasterLink {
     return limitedCall(this.#clock, limits, async (signal) => {
       await pause(this.#clock, delayMs, signal);
       while (this.isSilent && !signal.aborted) await pause(this.#clock, pollMs, signal);
-      return { acknowledged: true };
+      return this.response();
     });
   }
 }

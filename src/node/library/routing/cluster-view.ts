@@ -69,7 +69,10 @@ export function indexOfCopy<Index extends Pick<IndexView, "uuid">>(
   return named?.uuid === uuid ? named : indices.values().find((index) => index.uuid === uuid);
 }
 
-/** Returns the index of a copy if that index has disk format 2. */
+/**
+ * Returns the index of a copy if that index has disk format 2. Unlike {@link indexOfCopy}, it never
+ * scans all indices: its callers ask regularly for each copy, and can wait for a new name.
+ */
 export function switchedIndexOf(
   { indices }: IndexVersions,
   copy: { readonly indexName: string; readonly indexUuid: string },

@@ -4,6 +4,7 @@
  * So writes and searches continue while the masters are down.
  */
 import type { JsonObject } from "../../../common/base/canonical-json.js";
+import type { Clock } from "../../../common/base/clock.js";
 import { MasterError } from "../../../common/base/errors.js";
 import { parseJson } from "../../../common/base/exact-number.js";
 import { pause, within } from "../../../common/host/pause.js";
@@ -32,6 +33,7 @@ interface Entry {
 
 export class Mappings {
   readonly #node: Node;
+  readonly #clock: Clock;
   /** By index UUID. */
   readonly #entries = new Map<string, Entry>();
   /** By JSON text, so that the indices of one template share their mapping. */
@@ -39,8 +41,9 @@ export class Mappings {
   readonly #formatChecks = new WeakMap<IndexView, Promise<unknown>>();
   readonly #parsed = new WeakMap<IndexRules, Mapping>();
 
-  constructor(node: Node) {
+  constructor(node: Node, clock: Clock = nodeClock) {
     this.#node = node;
+    this.#clock = clock;
     // Each change of an index invalidates its mapping, which blocks its writes and searches.
     node.view.onIndex((index) => {
       if (this.#entries.has(index.uuid)) this.#entryOf(index);
@@ -82,7 +85,7 @@ export class Mappings {
         const index = view.indices.get(name);
         if (index?.uuid === uuid) await this.#entryOf(index).mapping.catch(() => undefined);
       }
-      await pause(nodeClock, mappingsIntervalMs, stopping);
+      await pause(this.#clock, mappingsIntervalMs, stopping);
     }
   }
 
@@ -96,7 +99,7 @@ export class Mappings {
     if (known !== undefined) return known;
     const isBehind = copies.ofIndex(index.uuid).some(({ record }) => record.indexFormat === 2);
     const check = isBehind
-      ? within(nodeClock, masterCallMs, ended(barrier.onThisNode()))
+      ? within(this.#clock, masterCallMs, ended(barrier.onThisNode()))
       : Promise.resolve();
     this.#formatChecks.set(index, check);
     return check;
@@ -121,7 +124,7 @@ export class Mappings {
     if (known?.version === version && !known.hasFailed) return known;
     const mapping = this.#load(index);
     const waitMs = known?.hasFailed === true ? 0 : guessesWaitMs;
-    const briefly = within(nodeClock, waitMs, mapping).catch(() => undefined);
+    const briefly = within(this.#clock, waitMs, mapping).catch(() => undefined);
     const entry: Entry = {
       version,
       format,
