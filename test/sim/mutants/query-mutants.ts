@@ -127,6 +127,13 @@ const bugs: readonly Omit<Mutant, "mode" | "seedsMax">[] = [
     foundBy: "deadline",
   },
   {
+    name: "change-waits-again-for-an-unknown-name",
+    file: "node/server/requests/index-names.ts",
+    find: "!hasWaited && ",
+    replace: "",
+    foundBy: "deadline",
+  },
+  {
     name: "copy-finds-its-index-only-by-name",
     file: "node/library/routing/cluster-view.ts",
     find: "indices.values().find((index) => index.uuid === uuid)",

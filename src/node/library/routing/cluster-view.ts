@@ -71,7 +71,7 @@ export function indexOfCopy<Index extends Pick<IndexView, "uuid">>(
 
 /**
  * Returns the index of a copy if that index has disk format 2. Unlike {@link indexOfCopy}, it never
- * scans all indices: its callers ask regularly for each copy, and can wait for a new name.
+ * scans all indices: it runs regularly for each copy, and its callers can wait for a new name.
  */
 export function switchedIndexOf(
   { indices }: IndexVersions,

@@ -134,21 +134,16 @@ export class IndexNames {
    * expression is an error, so a route that defaults to all indices must pass `_all`.
    */
   async forSearch(expression: string, query: Query): Promise<SearchedIndex[]> {
-    const resolved = await this.#resolve(withoutDateMath(expression), query);
-    return resolved.map(({ index, filter, aliases }) => {
-      for (const one of aliases) requireNoRouting(one, index.aliases.get(one)?.search_routing);
-      requireNoPipeline(index, ["index.search.default_pipeline"]);
-      return { index: usable(index, "read"), filter };
-    });
+    return (await this.#resolve(withoutDateMath(expression), query)).map(searchable);
   }
 
   /**
-   * Like {@link forSearch}, but all nodes first get the newest state of the masters. Otherwise, a
-   * change by query could report success although its pattern or alias has missed a new index.
+   * Like {@link forSearch}, but first waits a limited time until all nodes have the newest state.
+   * Otherwise, a change by query could report success although it has missed a new index.
    */
   async forChange(expression: string, query: Query, clock: Clock): Promise<SearchedIndex[]> {
     await within(clock, masterCallMs, this.#node.barrier.onAllNodes());
-    return this.forSearch(expression, query);
+    return (await this.#resolve(withoutDateMath(expression), query, true)).map(searchable);
   }
 
   /** Returns open indices, for requests that read no documents. */
@@ -156,12 +151,13 @@ export class IndexNames {
     return (await this.#resolve(expression, query)).map(({ index }) => index);
   }
 
-  async #resolve(expression: string, given: Query): Promise<ResolvedIndex[]> {
+  async #resolve(expression: string, given: Query, hasWaited = false): Promise<ResolvedIndex[]> {
     const { view } = this.#node;
     const isUnknown = (part: string): boolean =>
       !/\*|^_all$/.test(part) && !this.has(part) && this.#mayBeNew(part.replace(/^-/, ""));
     await this.#requireCurrent();
-    if (!view.isKnown || expression.split(",").some(isUnknown)) await this.#catchUp();
+    if (!view.isKnown || (!hasWaited && expression.split(",").some(isUnknown)))
+      await this.#catchUp();
     const query = { expand_wildcards: "open", ...given };
     const scope = { catalog: view, hasAliases: true, limit: this.limit };
     const all = runToEnd(resolveExpression(expression, query, scope)).map((one) => ({
@@ -209,6 +205,12 @@ export function isStreamName(given: string, { name, aliases, stream }: IndexView
   // Date math can have another result by now, so this excludes the other names of the index.
   const resolved = withoutDateMath(given);
   return resolved === stream.name || (resolved !== name && !aliases.has(resolved));
+}
+
+function searchable({ index, filter, aliases }: ResolvedIndex): SearchedIndex {
+  for (const one of aliases) requireNoRouting(one, index.aliases.get(one)?.search_routing);
+  requireNoPipeline(index, ["index.search.default_pipeline"]);
+  return { index: usable(index, "read"), filter };
 }
 
 function indicesIn(view: ClusterView, name: string): IndexView[] {

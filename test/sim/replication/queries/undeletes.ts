@@ -21,9 +21,11 @@ const effects = [
 ] as const;
 const waitMs = 3000;
 const lateOrdersMs = 1000;
-const silenceMs = 10_000;
-/** A node waits for the masters, and then for a version that it knows of. */
-const namesMsMax = masterCallMs + catchUpMsMax + 1;
+/** Each silence outlasts the time for which a change may wait. */
+const silenceMs = {
+  "one master": masterCallMs + 1000,
+  "each master": masterCallMs + catchUpMsMax + 1000,
+};
 
 export const requiredOfUndeletes: readonly string[] = [
   ...silences.map((silence) => `undelete: ${silence} is silent`),
@@ -31,6 +33,13 @@ export const requiredOfUndeletes: readonly string[] = [
   "undelete: change fails",
   "search of a copy with a former name",
 ];
+
+interface Start {
+  readonly atMs: number;
+  /** The versions of the coordinator and of the masters. */
+  readonly known: number;
+  readonly newest: number;
+}
 
 export class Undeletes {
   readonly #scene: Scene;
@@ -82,8 +91,9 @@ export class Undeletes {
     const state = pick(random, states.all);
     const silence = pick(random, ["no master", ...silences] as const);
     scene.coverage.count(`undelete: ${silence} is silent`);
+    const expression = pick(random, [`${name}.*`, `${name}.old`, `${name}.*,absent`]);
     const [result] = await Promise.all([
-      this.#change(states, state, `${name}.*`),
+      this.#change(states, state, expression),
       this.#silence(state, silence),
     ]);
     const hasFailed = typeof result === "string";
@@ -101,13 +111,17 @@ export class Undeletes {
   }
 
   /** Returns the number of changed documents, or the text of a failure. */
-  async #change(states: NodeStates, state: NodeState, pattern: string): Promise<number | string> {
+  async #change(
+    states: NodeStates,
+    state: NodeState,
+    expression: string,
+  ): Promise<number | string> {
     const scene = this.#scene;
     const deps = states.coordinatorOn(state);
-    const startMs = scene.nowMs;
-    const indices = await deps.names.forChange(pattern, {}, deps.clock).catch(itemError);
-    const tookMs = scene.nowMs - startMs;
-    scene.findings.expect(tookMs <= namesMsMax, "deadline", () => `a change waits ${tookMs} ms`);
+    const start = { atMs: scene.nowMs, known: state.watch.version, newest: scene.state.version };
+    const query = { ignore_unavailable: "true" };
+    const indices = await deps.names.forChange(expression, query, deps.clock).catch(itemError);
+    this.#checkWait(states, state, start);
     if (indices instanceof RestError) return indices.message;
     const change = new QueryChange(deps, {
       effect: pick(this.#random, effects),
@@ -127,11 +141,22 @@ export class Undeletes {
     return response.created + response.updated + response.deleted;
   }
 
+  #checkWait(states: NodeStates, { watch }: NodeState, { atMs, known, newest }: Start): void {
+    const { nowMs, findings, config } = this.#scene;
+    const tookMs = Math.floor(nowMs - atMs);
+    // After the masters, a node waits for a version that it knows of.
+    const limitMs = masterCallMs + (watch.newestVersion > known ? catchUpMsMax : 0);
+    findings.expect(tookMs <= limitMs, "deadline", () => `a change waits ${tookMs} ms`);
+    if (!config.isCalm || tookMs >= masterCallMs - 1) return;
+    const late = states.all.find((one) => one.watch.version < newest);
+    findings.expect(!late, "undelete", () => `a change does not wait for ${late?.node.nodeId}`);
+  }
+
   async #silence(state: NodeState, silence: (typeof silences)[number]): Promise<void> {
     if (silence === "no master") return;
     const fronts = silence === "one master" ? [state.masters.current] : state.fronts;
     for (const front of fronts) front.isSilent = true;
-    await this.#scene.wait(silence === "one master" ? 1000 : silenceMs);
+    await this.#scene.wait(silenceMs[silence]);
     for (const front of fronts) front.isSilent = false;
   }
 

@@ -123,18 +123,22 @@ it.each(["books", "former"])(
   },
 );
 
-it("a change by query starts after a limited time if the masters hang", async () => {
-  const { clock, watch, barrier } = new Node();
-  await clock.advance(1000);
-  barrier.onAllNodes = () => Promise.withResolvers<undefined>().promise;
-  const found = new IndexNames({ view: watch.view, barrier }).forChange("b*", {}, clock);
-  const hasEnded = settledProbe(found);
-  await clock.advance(masterCallMs - 1);
-  expect(hasEnded()).toBe(false);
-  await clock.advance(1);
-  expect(hasEnded()).toBe(true);
-  expect(await found).toMatchObject([{ index: { name: "books" } }]);
-});
+it.each(["b*", "books", "books,absent", "b*,-absent"])(
+  "a change by query of %s starts after a limited time if the masters hang",
+  async (expression) => {
+    const { clock, watch, barrier } = new Node();
+    await clock.advance(1000);
+    barrier.onAllNodes = barrier.onThisNode = () => Promise.withResolvers<undefined>().promise;
+    const names = new IndexNames({ view: watch.view, barrier });
+    const found = names.forChange(expression, { ignore_unavailable: "true" }, clock);
+    const hasEnded = settledProbe(found);
+    await clock.advance(masterCallMs - 1);
+    expect(hasEnded()).toBe(false);
+    await clock.advance(1);
+    expect(hasEnded()).toBe(true);
+    expect(await found).toMatchObject([{ index: { name: "books" } }]);
+  },
+);
 
 it("a write is acknowledged only after all nodes know its index", async () => {
   const node = new Node();
