@@ -10,9 +10,11 @@ import type { SearchPage } from "./search-page.js";
 import { checkState, timeout, useSetup } from "./setup.js";
 
 const { cluster, open, call, store } = useSetup(3);
-const lines = logLines(Date.now() - 20_000).sort((a, b) =>
-  a["@timestamp"] < b["@timestamp"] ? -1 : 1,
-);
+/** The page shows the last hour, which must contain each line until the last test has ended. */
+const oldestMs = Date.now() - 40 * 60_000;
+const lines = logLines(Date.now() - 20_000)
+  .filter((line) => Date.parse(line["@timestamp"]) > oldestMs)
+  .sort((a, b) => (a["@timestamp"] < b["@timestamp"] ? -1 : 1));
 const logs = { index: "logs" };
 
 beforeAll(async () => {
