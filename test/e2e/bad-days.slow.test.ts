@@ -1,9 +1,11 @@
 /** Old backups, lost nodes and renamed machines, with one real master and real data nodes. */
-import { readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 
 import { afterEach, beforeEach, expect, it } from "vitest";
 
+import { ownerCheckMs } from "../../src/node/library/limits.js";
 import { runAdmin } from "../support/admin-program.js";
 import { holderOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { send, untilReady } from "../support/node/http-requests.js";
@@ -111,20 +113,30 @@ it("a stale primary needs the files, and a renamed node refuses them", async () 
   await untilGreen(cluster, "books");
 });
 
-it("a directory of an older release gets only the ID under which its copies are known", async () => {
-  const holder = await holderOf(cluster, "books", "p");
-  await holder.process.stop();
-  const ownerFile = join(holder.dataDir, "node-id.json");
-  rmSync(ownerFile);
-  renameSync(holder.dataDir, join(cluster.directory, "renamed"));
-  const renamed = await cluster.launch("renamed");
-  await untilReady(renamed);
-  await renamed.process.stop();
-  renameSync(renamed.dataDir, holder.dataDir);
-  holder.process.start();
-  await untilGreen(cluster, "books");
-  await expect.poll(() => readFileSync(ownerFile, "utf8")).toContain(holder.nodeId);
-});
+it.each(["exists", "is deleted"])(
+  "a directory of an older release gets only the known ID of its copies, whose index %s",
+  async (index) => {
+    const holder = await holderOf(cluster, "books", "p");
+    if (index === "is deleted") await admin("index delete books");
+    await holder.process.stop();
+    const ownerFile = join(holder.dataDir, "node-id.json");
+    rmSync(ownerFile);
+    renameSync(holder.dataDir, join(cluster.directory, "renamed"));
+    const renamed = await cluster.launch("renamed");
+    await untilReady(renamed);
+    // The leader blocks the writes of this primary, and the node then looks for a proof of its ID.
+    await expect.poll(() => renamed.process.log()).toContain("update-shard");
+    await setTimeout(2 * ownerCheckMs);
+    await renamed.process.stop();
+    renameSync(renamed.dataDir, holder.dataDir);
+    expect(existsSync(ownerFile)).toBe(false);
+    holder.process.start();
+    await untilReady(holder);
+    if (index === "is deleted") await admin("index undelete books");
+    await untilGreen(cluster, "books");
+    await expect.poll(() => readFileSync(ownerFile, "utf8")).toContain(holder.nodeId);
+  },
+);
 
 it("a change by query says that a drain has ended it", async () => {
   await writeDocuments(cluster.node(), "books", idsFrom(100, 100));

@@ -37,16 +37,16 @@ export async function claimDirectory(files: NodeFiles, place: Place): Promise<vo
 
 /**
  * For a directory whose copies have no recorded owner. An order for one of them proves that the
- * masters know it under this ID.
+ * masters know it under this ID. A write block does not: they also send it to unknown primaries.
  */
 export async function claimAfterOrder(
   { files, options, clock }: { files: NodeFiles; options: Place; clock: Clock },
-  firstCopies: readonly Pick<ControlledCopy, "obeyedVersion" | "removed">[],
+  firstCopies: readonly Pick<ControlledCopy, "confirmedEpoch" | "removed">[],
   stopping: AbortSignal,
 ): Promise<void> {
   if ((await ownerOf(files, options)) === options.nodeId) return;
   while (!stopping.aborted && firstCopies.some(({ removed }) => !removed)) {
-    const isProven = firstCopies.some(({ obeyedVersion }) => obeyedVersion > 0);
+    const isProven = firstCopies.some(({ confirmedEpoch }) => confirmedEpoch > 0);
     if (isProven && (await recordOwner(files, options))) return;
     await pause(clock, ownerCheckMs, stopping);
   }

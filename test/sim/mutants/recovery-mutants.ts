@@ -70,6 +70,14 @@ const bugs: readonly Bug[] = [
     foundBy: "lost",
   },
   {
+    name: "write-block-proves-the-owner",
+    needs: "renameNode",
+    file: "node/library/directory-owner.ts",
+    find: "({ confirmedEpoch }) => confirmedEpoch > 0",
+    replace: "({ obeyedVersion }) => obeyedVersion > 0",
+    foundBy: "owner",
+  },
+  {
     name: "restarted-replica-is-not-checked",
     needs: "oldDisk",
     file: "node/library/replication/restart-check.ts",

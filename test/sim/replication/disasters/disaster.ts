@@ -96,6 +96,7 @@ export const requiredOfDisasters: readonly string[] = [
   "loss: only on lost nodes",
   "mapping compared",
   "old disk",
+  "renamed node with copies",
 ];
 
 /** Each step begins `lastsMs` after the end of the previous one. */

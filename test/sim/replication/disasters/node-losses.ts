@@ -5,6 +5,7 @@ import type { LibraryNode } from "../../../support/node-library/library-node.js"
 import { chance, pick } from "../../seeded.js";
 import type { Scene } from "../scene.js";
 import { idsOf, onlyIn } from "./ledger.js";
+import { checkClaim } from "./owner-check.js";
 import { settle, type Stage } from "./stage.js";
 
 export async function stopNode(stage: Stage): Promise<void> {
@@ -42,6 +43,7 @@ export async function returnNodes(stage: Stage): Promise<void> {
 export async function renameNode(stage: Stage): Promise<void> {
   const node = await anyNode(stage);
   stage.disks.rename(node, `${node.nodeId}r`);
+  stage.scene.run("the claim", () => checkClaim(stage.scene, node));
 }
 
 export async function unmountDisk(stage: Stage): Promise<void> {
