@@ -156,8 +156,9 @@ export class IndexNames {
     const isUnknown = (part: string): boolean =>
       !/\*|^_all$/.test(part) && !this.has(part) && this.#mayBeNew(part.replace(/^-/, ""));
     await this.#requireCurrent();
-    if (!view.isKnown || (!hasWaited && expression.split(",").some(isUnknown)))
+    if (!hasWaited && (!view.isKnown || expression.split(",").some(isUnknown)))
       await this.#catchUp();
+    this.#requireKnown();
     const query = { expand_wildcards: "open", ...given };
     const scope = { catalog: view, hasAliases: true, limit: this.limit };
     const all = runToEnd(resolveExpression(expression, query, scope)).map((one) => ({
@@ -194,6 +195,10 @@ export class IndexNames {
   async #catchUp(): Promise<void> {
     await this.#node.barrier.onThisNode();
     await this.#requireCurrent();
+    this.#requireKnown();
+  }
+
+  #requireKnown(): void {
     if (this.#node.view.isKnown) return;
     throw new MasterError("no_leader", "no master has sent the cluster state to this node yet");
   }

@@ -140,6 +140,17 @@ it.each(["b*", "books", "books,absent", "b*,-absent"])(
   },
 );
 
+it("a change by query fails after a limited time on a node without a state", async () => {
+  const { clock, barrier } = new Node();
+  barrier.onAllNodes = barrier.onThisNode = () => Promise.withResolvers<undefined>().promise;
+  const names = new IndexNames({ view: new StateWatch(clock).view, barrier });
+  const failure = names.forChange("b*", {}, clock).catch(String);
+  const hasEnded = settledProbe(failure);
+  await clock.advance(masterCallMs);
+  expect(hasEnded()).toBe(true);
+  expect(await failure).toContain("no master has sent");
+});
+
 it("a write is acknowledged only after all nodes know its index", async () => {
   const node = new Node();
   await node.clock.advance(1000);
