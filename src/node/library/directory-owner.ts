@@ -37,7 +37,8 @@ export async function claimDirectory(files: NodeFiles, place: Place): Promise<vo
 
 /**
  * For a directory whose copies have no recorded owner. An order for one of them proves that the
- * masters know it under this ID. A write block does not: they also send it to unknown primaries.
+ * masters know it under this ID. A write block does not: they also send it to unknown primaries,
+ * and to those of deleted indices. So a directory with only blocked copies stays without an owner.
  */
 export async function claimAfterOrder(
   { files, options, clock }: { files: NodeFiles; options: Place; clock: Clock },

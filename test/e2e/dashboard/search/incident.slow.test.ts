@@ -138,6 +138,47 @@ describe("the search page", { timeout }, () => {
     expect([await page.query.inputValue(), await page.text("dialog")]).toEqual(["", ""]);
   });
 
+  // It runs early, because the incident moves out of the range that the keys select.
+  it("works by keyboard alone", async () => {
+    const page = await open();
+    const { keyboard } = page.page;
+    let tab = "Tab";
+    const reach = async (name: RegExp, ...keys: readonly string[]): Promise<void> => {
+      const focused = (): Promise<string> =>
+        page.page.evaluate(
+          () =>
+            document.activeElement?.ariaLabel ??
+            document.activeElement?.textContent.slice(0, 40) ??
+            "",
+        );
+      for (let count = 0; !name.test(await focused()); count++) {
+        expect(count, `Tab reaches ${String(name)}`).toBeLessThan(60);
+        await keyboard.press(tab);
+      }
+      for (const key of keys) await keyboard.press(key);
+      await page.settle();
+    };
+    await reach(/^logs$/, "Enter");
+    const left = (count: number, key: string): string[] => Array<string>(count).fill(key);
+    await reach(
+      /^Lines over time/,
+      ...left(8, "ArrowLeft"),
+      ...left(6, "Shift+ArrowLeft"),
+      "Enter",
+    );
+    await reach(/host.name is web-7/, "Enter");
+    await expectCounts(page, rangeOn(page), "host.name.keyword:web-7");
+    // The pressed button has disappeared, so the focus is on the lines.
+    tab = "Shift+Tab";
+    await reach(/^level$/, "Enter");
+    tab = "Tab";
+    await reach(/^\d{4}-/, "Enter");
+    await reach(/Show the context/, "Enter");
+    expect(await page.text("dialog header")).toContain("host.name is web-7, service.name is ");
+    await keyboard.press("Escape");
+    await expect.poll(() => page.part("context")).toBeNull();
+  });
+
   it("lists lines with equal times in several indices without a gap or a duplicate", async () => {
     const messages = Array.from({ length: 900 }, (_, at) => `line ${at}`);
     const time = new Date(Date.now() - 60_000).toISOString();
@@ -217,46 +258,6 @@ describe("the search page", { timeout }, () => {
     });
     expect(JSON.parse(output)).toMatchObject({ hits: { total: { value: errors.length } } });
     await checkState(page, "share");
-  });
-
-  it("works by keyboard alone", async () => {
-    const page = await open();
-    const { keyboard } = page.page;
-    let tab = "Tab";
-    const reach = async (name: RegExp, ...keys: readonly string[]): Promise<void> => {
-      const focused = (): Promise<string> =>
-        page.page.evaluate(
-          () =>
-            document.activeElement?.ariaLabel ??
-            document.activeElement?.textContent.slice(0, 40) ??
-            "",
-        );
-      for (let count = 0; !name.test(await focused()); count++) {
-        expect(count, `Tab reaches ${String(name)}`).toBeLessThan(60);
-        await keyboard.press(tab);
-      }
-      for (const key of keys) await keyboard.press(key);
-      await page.settle();
-    };
-    await reach(/^logs$/, "Enter");
-    const left = (count: number, key: string): string[] => Array<string>(count).fill(key);
-    await reach(
-      /^Lines over time/,
-      ...left(8, "ArrowLeft"),
-      ...left(6, "Shift+ArrowLeft"),
-      "Enter",
-    );
-    await reach(/host.name is web-7/, "Enter");
-    await expectCounts(page, rangeOn(page), "host.name.keyword:web-7");
-    // The pressed button has disappeared, so the focus is on the lines.
-    tab = "Shift+Tab";
-    await reach(/^level$/, "Enter");
-    tab = "Tab";
-    await reach(/^\d{4}-/, "Enter");
-    await reach(/Show the context/, "Enter");
-    expect(await page.text("dialog header")).toContain("host.name is web-7, service.name is ");
-    await keyboard.press("Escape");
-    await expect.poll(() => page.part("context")).toBeNull();
   });
 
   it("follows new and late lines, even with a wrong clock, until the person scrolls", async () => {

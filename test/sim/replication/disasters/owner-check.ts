@@ -27,7 +27,12 @@ export async function checkClaim(scene: Scene, node: LibraryNode): Promise<void>
   const done = (): Promise<undefined> => Promise.resolve(undefined);
   const writeSynced = (): Promise<undefined> => {
     const isListed = copies.some(({ record }) => listedIds.has(record.allocationId));
-    findings.expect(isListed, "owner", () => `${nodeId} claims the copies of another node`);
+    // After a second renaming, the copies can belong to a later process.
+    findings.expect(
+      isListed || node.nodeId !== nodeId,
+      "owner",
+      () => `${nodeId} claims the copies of another node`,
+    );
     return done();
   };
   if (copies.length > 0) coverage.count("renamed node with copies");
