@@ -84,6 +84,13 @@ describe("the steps", () => {
     expect(mixed).toEqual([]);
   });
 
+  it("never share their stage if they are chaos runs", () => {
+    const withChaos = stages.filter((stage) =>
+      stage.some((step) => commandOf(step).startsWith("npm run chaos")),
+    );
+    expect(new Set(withChaos.map((stage) => stage.length))).toEqual(new Set([1]));
+  });
+
   it("can be repeated by their names", () => {
     const byName = new Map(steps.map((step) => [step.name, step]));
     for (const step of [...stages, ...longSteps].flat())

@@ -64,9 +64,10 @@ export function allPlan(commit: string): Stage[] {
   return [
     [check],
     [tests("all-tests", filesUpTo("all"), ["--all"])],
+    // Chaos needs both cores. Linux gives each service of `machines` as much time as all of chaos.
+    [shortChaos],
     [
       machines("machines", ["--uncompressed"]),
-      shortChaos,
       upgrade("0.6"),
       upgrade("0.7", "data-nodes"),
       // The tests use the first seeds.
