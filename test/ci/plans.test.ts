@@ -84,7 +84,7 @@ describe("the steps", () => {
     expect(mixed).toEqual([]);
   });
 
-  it("never share their stage if they are chaos runs", () => {
+  it("never run beside a chaos run", () => {
     const withChaos = stages.filter((stage) =>
       stage.some((step) => commandOf(step).startsWith("npm run chaos")),
     );
