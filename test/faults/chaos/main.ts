@@ -21,8 +21,13 @@ process.on("exit", () => {
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
 }
+const exitCode = await main(process.argv.slice(2));
+// The result is the last line, and an exit drops what the reader of a pipe has not yet taken.
+for (const stream of [process.stdout, process.stderr]) {
+  await new Promise((resolve) => stream.write("", resolve));
+}
 // A run that fails early can leave its browser open, which would keep the program running.
-process.exit(await main(process.argv.slice(2)));
+process.exit(exitCode);
 
 async function main(args: readonly string[]): Promise<number> {
   let options: Options;
