@@ -129,8 +129,9 @@ describe("a voter that goes offline", () => {
     const members = await formed();
     const former = await members.leader();
     const formerId = members.idOf(former);
-    await members.stop(former);
+    // The contact ends at once. Closing the files takes real time, which is far more virtual time.
     const stoppedMs = members.clock.monotonicMs();
+    await members.stop(former);
     const leader = await members.leader(members.others(former));
     await members.pass(4000);
     const view = await members.settle(members.admin(leader).members(call));
